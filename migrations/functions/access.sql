@@ -8,7 +8,7 @@ CREATE OR REPLACE FUNCTION store_tables() RETURNS oid[] LANGUAGE sql STABLE AS $
     SELECT array_agg(c.oid) FROM pg_class c
     WHERE c.relkind IN ('r', 'p') AND c.relnamespace = quote_ident(current_schema())::regnamespace
       AND CASE WHEN c.relispartition THEN regexp_replace(c.relname, '_[sg][0-9]+$', '') ELSE c.relname END = ANY ('{
-        accepted_damage, audit, block, changed_unit, conversation, device, emptied_block, event, expiry, file_use, file_use_cursor,
+        accepted_damage, audit, ban, block, changed_unit, conversation, device, emptied_block, event, expiry, file_use, file_use_cursor,
         inbox, involvement, involvement_cursor, key_backup, key_device, key_message, lane, mark_journal, member, move_marker, notice,
         personal_job, profile, reaction, refinery_schema_history, report, schedule, search_conversation, search_message, search_name,
         search_name_due, search_name_slot, slot_cursor, slot_fence, slot_move, store_identity, team_user, tertulia_schema_history,

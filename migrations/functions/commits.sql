@@ -18,12 +18,13 @@ CREATE OR REPLACE FUNCTION commit_events(
     c_settings bytea[]
 ) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-    inserted bigint;
-    x        record;
-    was      record;
+    has_targets constant boolean := 0 < ANY (e_target_seq);
+    inserted    bigint;
+    x           record;
+    was         record;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
-    IF cardinality(c_slot) > 0 OR ARRAY[2, 3, 4, 130, 131, 132]::smallint[] && e_kind THEN
+    IF cardinality(c_slot) > 0 OR has_targets THEN
         PERFORM pg_advisory_xact_lock_shared(content_lock(), s) FROM unnest(p_slots) AS s;
     END IF;
     IF cardinality(c_slot) > 0 THEN
@@ -56,56 +57,43 @@ BEGIN
         IF inserted <> cardinality(e_slot) THEN
             RAISE EXCEPTION USING ERRCODE = 'TT002', MESSAGE = 'a duplicate or a stale seq';
         END IF;
-        -- Edits, deletions and reactions. With the slot as a parameter, an UPDATE would plan and lock every partition.
-        -- 130 to 132 are their shadowed kinds. A shadowed edit changes only a shadowed message, which is 129.
-        IF ARRAY[2, 3, 4, 130, 131, 132]::smallint[] && e_kind THEN
-            FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_kind, e_at, e_target_seq, e_body)
-                         AS e (slot, conversation, kind, at, target, body) WHERE e.kind IN (2, 3, 4, 130, 131, 132)
+        -- Edits and deletions. With the slot as a parameter, an UPDATE would plan and lock every partition.
+        -- 130 and 131 are their shadowed kinds. A shadowed edit changes only a shadowed message, which is 129.
+        IF ARRAY[2, 3, 130, 131]::smallint[] && e_kind THEN
+            FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_seq, e_kind, e_at, e_target_seq, e_body)
+                         AS e (slot, conversation, seq, kind, at, target, body) WHERE e.kind IN (2, 3, 130, 131)
             LOOP
-                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, body, EXISTS (SELECT files_named(body)) AS has_files '
+                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, body, EXISTS (SELECT files_named(body)) AS has_files, '
+                               'poll_closed IS NOT NULL AND voter_count > 0 AS has_votes '
                                'FROM event_s%s WHERE conversation_id = $1 AND seq = $2', x.slot) INTO was USING x.conversation, x.target;
                 -- Files are kept, except under retention, of an answer (n), and where an erasure must leave none.
-                IF was.has_files AND x.kind NOT IN (4, 132) THEN
+                IF was.has_files THEN
                     IF was.timer_s IS NOT NULL OR is_under_retention(x.slot, x.conversation) OR stored_field(was.body, 'n') IS NOT NULL
                         OR belongs_to_somebody(x.slot, x.conversation) THEN
                         PERFORM release_files(x.slot, x.conversation, ARRAY[x.target], x.at);
                     END IF;
                 END IF;
                 IF x.kind IN (3, 131) THEN
-                    EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3 '
-                                   'WHERE conversation_id = $1 AND seq = $2', x.slot, ''::bytea)
+                    EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3, reaction_emojis = NULL, reaction_counts = NULL, '
+                                   'voter_count = 0, poll_closed = NULL WHERE conversation_id = $1 AND seq = $2', x.slot, ''::bytea)
                         USING x.conversation, x.target, x.at;
-                    EXECUTE format('DELETE FROM reaction WHERE slot = %s AND conversation_id = $1 AND message_seq = $2', x.slot)
-                        USING x.conversation, x.target;
-                ELSIF x.kind IN (2, 130) THEN
+                ELSE
                     EXECUTE format('UPDATE event_s%s SET body = $3, edited_at_ms = $4 '
                                    'WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL AND kind = $5', x.slot)
                         USING x.conversation, x.target, x.body, x.at, x.kind - 1;
                 END IF;
+                IF x.kind = 2 AND was.has_votes THEN
+                    PERFORM void_votes(x.slot, x.conversation, x.target, x.seq);
+                END IF;
                 -- Edits and reactions go with their message, also if it was emptied after they had been decided.
                 IF x.kind IN (3, 131) OR was.is_there IS NOT true THEN
-                    EXECUTE format('UPDATE event_s%s SET body = %L '
-                                   'WHERE conversation_id = $1 AND target_seq = $2 AND kind IN (2, 4, 130, 132)', x.slot, ''::bytea)
-                        USING x.conversation, x.target;
+                    PERFORM empty_changes(x.slot, x.conversation, ARRAY[x.target], x.at, changes_at_once());
                 END IF;
             END LOOP;
         END IF;
-    END IF;
-    IF cardinality(r_slot) > 0 THEN
-        FOR x IN SELECT * FROM unnest(r_slot, r_conversation, r_message_seq, r_user, r_emoji, r_add)
-                     AS r (slot, conversation, message_seq, user_id, emoji, added)
-        LOOP
-            IF x.added THEN
-                -- Not to a message that was emptied after the reaction had been decided.
-                EXECUTE format('INSERT INTO reaction (slot, conversation_id, message_seq, user_id, emoji) SELECT slot, $1, $2, $3, $4 '
-                               'FROM event_s%1$s WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL ON CONFLICT DO NOTHING', x.slot)
-                    USING x.conversation, x.message_seq, x.user_id, x.emoji;
-            ELSE
-                EXECUTE format('DELETE FROM reaction '
-                               'WHERE slot = %s AND conversation_id = $1 AND message_seq = $2 AND user_id = $3 AND emoji = $4', x.slot)
-                    USING x.conversation, x.message_seq, x.user_id, x.emoji;
-            END IF;
-        END LOOP;
+        IF has_targets AND ARRAY[1, 4, 132]::smallint[] && e_kind THEN
+            PERFORM commit_responses(e_slot, e_conversation, e_kind, e_at, e_target_seq, r_conversation, r_message_seq, r_user, r_emoji, r_add);
+        END IF;
     END IF;
     IF cardinality(s_slot) > 0 THEN
         -- Never inserts: who has a standing is a member. Were it not so, the row would be one of a member long gone.

@@ -6,7 +6,7 @@
 CREATE OR REPLACE FUNCTION unit_key(p_parent text) RETURNS text LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN p_parent = 'conversation' THEN 'id'
                 WHEN p_parent = 'audit' THEN 'chain'
-                WHEN p_parent IN ('member', 'event', 'reaction', 'expiry') THEN 'conversation_id' ELSE 'user_id' END
+                WHEN p_parent IN ('member', 'event', 'reaction', 'expiry', 'ban') THEN 'conversation_id' ELSE 'user_id' END
 $$;
 
 -- The column by which they make blocks; NULL where all rows of a key are one unit.
@@ -61,7 +61,7 @@ CREATE OR REPLACE FUNCTION is_recent(p_xmin xid, p_age integer) RETURNS boolean 
 $$;
 
 -- The units that may have changed since. Events by id; what an edit, a deletion or a reaction did to earlier ones, by their
--- target; what was emptied or deleted without an event, by emptied_block. Everything else is in changed_unit. A store without shared tables
+-- target; bans, by the events that change them; what was changed without an event, by emptied_block. Everything else is in changed_unit. A store without shared tables
 -- scans for it, by the transaction that wrote each row.
 CREATE OR REPLACE FUNCTION changed_units(p_slots integer[], p_events uuid[], p_xids bigint[])
 RETURNS TABLE (parent text, slot integer, key uuid, block bigint) LANGUAGE plpgsql AS $$
@@ -72,11 +72,13 @@ BEGIN
              FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid)
     LOOP
         RETURN QUERY EXECUTE format($q$
-            WITH new AS MATERIALIZED (SELECT conversation_id, seq, target_seq FROM event_s%1$s WHERE id > $1)
+            WITH new AS MATERIALIZED (SELECT conversation_id, seq, kind, target_seq FROM event_s%1$s WHERE id > $1)
             SELECT DISTINCT 'event', %1$s, conversation_id, seq / 256 FROM new
             UNION SELECT 'event', %1$s, conversation_id, target_seq / 256 FROM new WHERE target_seq IS NOT NULL
             UNION SELECT 'event', %1$s, e.conversation_id, e.seq / 256 FROM new JOIN event_s%1$s e
-                ON e.conversation_id = new.conversation_id AND e.target_seq = new.target_seq
+                ON e.conversation_id = new.conversation_id AND e.target_seq = new.target_seq AND new.kind IN (3, 131)
+            UNION SELECT 'ban', %1$s, conversation_id, 0 FROM new WHERE kind IN (8, 10)
+            UNION SELECT 'ban', slot, conversation_id, 0 FROM emptied_block WHERE slot = %1$s AND block = 0 AND is_recent(xmin, $2)
             UNION SELECT 'reaction', %1$s, conversation_id, target_seq / 256 FROM new WHERE target_seq IS NOT NULL
             UNION SELECT 'audit', %1$s, chain, seq / 256 FROM audit
                 WHERE seq > coalesce((SELECT seq FROM audit WHERE slot = 0 AND NOT is_recent(xmin, $2) ORDER BY seq DESC LIMIT 1), 0)

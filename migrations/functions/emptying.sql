@@ -28,7 +28,8 @@ BEGIN
         SELECT DISTINCT p_slot, p_conversation, 4, e.seq, file, p_now FROM (
             SELECT m.seq, m.body FROM event m WHERE m.slot = p_slot AND m.conversation_id = p_conversation AND m.seq = ANY (p_messages)
             UNION ALL SELECT x.target_seq, x.body FROM event x
-                WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (p_messages) AND x.kind IN (2, 130)
+                WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (p_messages)
+                  AND target_role(x.kind, x.body) = 2
         ) e, files_named(e.body) AS file
         ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = greatest(excluded.due_at_ms, expiry.due_at_ms + 1);
 END $$;
@@ -44,42 +45,95 @@ BEGIN
     END IF;
 END $$;
 
+-- How many edits and reactions of a deleted message its commit empties.
+CREATE OR REPLACE FUNCTION changes_at_once() RETURNS integer LANGUAGE sql IMMUTABLE AS 'SELECT 250';
+
+-- Empties up to p_limit edits and reactions of messages that have lost their content, and returns their seqs. A message that has more gets
+-- a row of kind 6 in `expiry`: readers then hide the rest, until expire_slot has emptied it. Below level 19 there is no limit.
+CREATE OR REPLACE FUNCTION empty_changes(p_slot integer, p_conversation uuid, p_messages bigint[], p_now bigint, p_limit integer)
+RETURNS bigint[] LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+DECLARE
+    most    constant integer := CASE WHEN keeps_counts() THEN p_limit END;
+    emptied bigint[];
+    deleted bigint;
+BEGIN
+    emptied := ARRAY(
+        SELECT change.seq FROM unnest(ARRAY[2, 4]) AS role, unnest(p_messages) AS message, LATERAL (
+            SELECT x.seq FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = message
+                AND target_role(x.kind, x.body) = role ORDER BY x.seq + 0 DESC LIMIT most) change LIMIT most);
+    IF cardinality(emptied) > 0 THEN
+        UPDATE event e SET body = '' WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (emptied);
+    END IF;
+    DELETE FROM reaction r WHERE r.slot = p_slot AND r.ctid = ANY (ARRAY(
+        SELECT x.ctid FROM reaction x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.message_seq = ANY (p_messages) LIMIT most));
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF most IN (cardinality(emptied), deleted) THEN
+        INSERT INTO expiry (slot, conversation_id, kind, seq, due_at_ms) SELECT p_slot, p_conversation, 6, message, p_now
+            FROM unnest(p_messages) AS message
+            WHERE EXISTS (SELECT 1 FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = message
+                              AND target_role(x.kind, x.body) IN (2, 4) OFFSET 0)
+               OR EXISTS (SELECT 1 FROM reaction r WHERE r.slot = p_slot AND r.conversation_id = p_conversation AND r.message_seq = message OFFSET 0)
+            ON CONFLICT DO NOTHING;
+    END IF;
+    RETURN emptied;
+END $$;
+
 -- Empties those of the events that are messages, also shadowed ones (129), or reactions,
 -- and returns how many rows of the log lost their content. It may be repeated.
 -- A message then reads as deleted at p_now. Its edits, its reactions, its text in the search index and the conversation's cached pages go
--- with it, and its files are released. A reaction takes its sender's other reactions to that message along. Rows up to p_removed_seq
+-- with it, and its files are released. A reaction takes its sender's other reactions to that message along. Messages up to p_removed_seq
 -- are not rewritten: the caller deletes them.
 CREATE OR REPLACE FUNCTION empty_events(p_slot integer, p_conversation uuid, p_seqs bigint[], p_now bigint, p_removed_seq bigint DEFAULT 0)
 RETURNS bigint LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
     messages bigint[];
+    changes  bigint[];
     targets  bigint[];
     users    uuid[];
     emptied  bigint[];
+    message  bigint;
 BEGIN
     PERFORM lock_content(p_slot);
-    SELECT array_agg(e.seq) FILTER (WHERE e.kind IN (1, 129)),
-           array_agg(e.target_seq) FILTER (WHERE e.kind = 4 AND e.body <> ''), array_agg(e.sender_id) FILTER (WHERE e.kind = 4 AND e.body <> '')
-        INTO messages, targets, users
+    SELECT array_agg(e.seq) FILTER (WHERE e.kind IN (1, 129)), coalesce(array_agg(e.seq) FILTER (WHERE e.kind IN (1, 129) AND e.body <> ''), '{}'),
+           array_agg(e.seq) FILTER (WHERE e.kind IN (2, 4, 130, 132) AND e.body <> '')
+        INTO messages, emptied, changes
         FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (p_seqs);
-    emptied := ARRAY(
-        SELECT m.seq FROM event m WHERE m.slot = p_slot AND m.conversation_id = p_conversation AND m.seq = ANY (messages) AND m.body <> ''
-        UNION SELECT x.seq FROM event x
-            WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (messages || targets) AND x.body <> ''
-              AND (x.kind IN (2, 4, 130, 132) AND x.target_seq = ANY (messages)
-                   OR x.kind = 4 AND (x.target_seq, x.sender_id) IN (SELECT * FROM unnest(targets, users))));
-    IF cardinality(emptied) = 0 THEN
-        RETURN 0;
+    IF messages IS NOT NULL THEN
+        PERFORM release_files(p_slot, p_conversation, messages, p_now);
+        IF p_removed_seq < ANY (emptied) THEN
+            UPDATE event e SET body = '', deleted_at_ms = p_now, reaction_emojis = NULL, reaction_counts = NULL, voter_count = 0,
+                    poll_closed = NULL
+                WHERE e.slot = p_slot AND e.conversation_id = p_conversation
+                  AND e.seq = ANY (ARRAY(SELECT seq FROM unnest(emptied) AS seq WHERE seq > p_removed_seq));
+        END IF;
+        emptied := emptied || empty_changes(p_slot, p_conversation, messages, p_now, 4 * changes_at_once());
+        DELETE FROM search_message s WHERE s.conversation_id = p_conversation AND s.seq = ANY (messages);
     END IF;
-    PERFORM release_files(p_slot, p_conversation, messages, p_now);
-    UPDATE event e SET body = '', deleted_at_ms = CASE WHEN e.kind IN (1, 129) THEN p_now END
-        WHERE e.slot = p_slot AND e.conversation_id = p_conversation
-          AND e.seq = ANY (ARRAY(SELECT seq FROM unnest(emptied) AS seq WHERE seq > p_removed_seq));
-    DELETE FROM reaction r WHERE r.slot = p_slot AND r.conversation_id = p_conversation AND r.message_seq = ANY (messages || targets)
-        AND (r.message_seq = ANY (messages) OR (r.message_seq, r.user_id) IN (SELECT * FROM unnest(targets, users)));
-    DELETE FROM search_message s WHERE s.conversation_id = p_conversation AND s.seq = ANY (messages);
-    UPDATE conversation c SET emptyings = c.emptyings + 1 WHERE c.slot = p_slot AND c.id = p_conversation;
-    PERFORM note_emptied(p_slot, p_conversation, emptied || targets);
+    IF changes IS NOT NULL THEN
+        WITH own AS (
+            SELECT e.seq, e.kind, e.target_seq, e.sender_id, EXISTS (
+                SELECT 1 FROM expiry y WHERE y.slot = p_slot AND y.conversation_id = p_conversation AND y.kind = 6 AND y.seq = e.target_seq) AS is_pending
+            FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (changes) AND e.body <> '')
+        SELECT array_agg(seq) FILTER (WHERE is_pending), array_agg(target_seq) FILTER (WHERE kind = 4 AND NOT is_pending),
+               array_agg(sender_id) FILTER (WHERE kind = 4 AND NOT is_pending) INTO changes, targets, users FROM own;
+        changes := changes || ARRAY(
+            SELECT x.seq FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (targets)
+                AND target_role(x.kind, x.body) = 4 AND x.kind = 4 AND (x.target_seq, x.sender_id) IN (SELECT * FROM unnest(targets, users)));
+        UPDATE event e SET body = '' WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (changes);
+        emptied := emptied || changes;
+        FOR message IN WITH removed AS (
+            DELETE FROM reaction r WHERE r.slot = p_slot AND r.conversation_id = p_conversation AND r.message_seq = ANY (targets)
+                AND r.user_id = ANY (users) AND (r.message_seq, r.user_id) IN (SELECT * FROM unnest(targets, users)) RETURNING r.message_seq)
+            SELECT e.seq FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation
+                AND e.seq = ANY (ARRAY(SELECT * FROM removed)) AND e.reply_count IS NOT NULL
+        LOOP
+            PERFORM count_responses(p_slot, p_conversation, message);
+        END LOOP;
+    END IF;
+    IF cardinality(emptied) > 0 THEN
+        UPDATE conversation c SET emptyings = c.emptyings + 1 WHERE c.slot = p_slot AND c.id = p_conversation;
+        PERFORM note_emptied(p_slot, p_conversation, emptied || messages || targets);
+    END IF;
     RETURN cardinality(emptied);
 END $$;
 

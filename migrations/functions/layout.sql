@@ -6,7 +6,7 @@
 -- Converts the store, and returns false if it was converted before. Reads and writes wait until the transaction ends.
 CREATE OR REPLACE FUNCTION share_tables() RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
-    tables     text[] := array_remove(slot_parents(), 'event');
+    tables     text[] := array_remove(partitioned_tables(), 'event');
     dependents text[];
     definition text;
     dropped    text;

@@ -49,6 +49,7 @@ BEGIN
         EXECUTE format('TRUNCATE %I', leaf);
     END LOOP;
     DELETE FROM involvement_cursor WHERE slot = p_slot;
+    UPDATE slot_fence SET needs_backfill = true WHERE slot = p_slot;
     PERFORM delete_slot_rows(p_slot, NULL);
     DELETE FROM slot_cursor WHERE slot = p_slot;
 END $$;

@@ -4,7 +4,7 @@
 CREATE OR REPLACE FUNCTION slot_parents() RETURNS text[] LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY['conversation', 'member', 'event', 'reaction', 'inbox', 'block', 'profile', 'device', 'notice',
                  'key_device', 'key_message', 'key_backup', 'schedule', 'user_text', 'audit', 'expiry', 'report',
-                 'personal_job']
+                 'personal_job', 'ban']
 $$;
 
 -- Whether only the log is partitioned: see layout.sql.
@@ -13,7 +13,7 @@ CREATE OR REPLACE FUNCTION tables_are_shared() RETURNS boolean LANGUAGE sql STAB
 $$;
 
 CREATE OR REPLACE FUNCTION partitioned_tables() RETURNS text[] LANGUAGE sql STABLE AS $$
-    SELECT CASE WHEN tables_are_shared() THEN ARRAY['event'] ELSE slot_parents() END
+    SELECT CASE WHEN tables_are_shared() THEN ARRAY['event'] ELSE array_remove(slot_parents(), 'ban') END
 $$;
 
 CREATE OR REPLACE FUNCTION slot_leaves(p_slots integer[]) RETURNS SETOF text LANGUAGE sql STABLE AS $$
@@ -68,8 +68,7 @@ BEGIN
             EXECUTE format('ALTER TABLE %I ADD PRIMARY KEY (conversation_id, seq)', leaf);
             EXECUTE format('CREATE UNIQUE INDEX %I ON %I (conversation_id, sender_id, temp_id)', leaf || '_temp_id', leaf);
             EXECUTE format('CREATE UNIQUE INDEX %I ON %I (id)', leaf || '_id', leaf);
-            EXECUTE format('CREATE INDEX %I ON %I (conversation_id, target_seq) WHERE target_seq IS NOT NULL',
-                           leaf || '_target', leaf);
+            EXECUTE 'CREATE INDEX ' || index_of_targets(p_slot);
         ELSIF parent = 'member' THEN
             EXECUTE format('CREATE INDEX %I ON %I (standing_id) WHERE standing_id IS NOT NULL', leaf || '_standing', leaf);
         ELSIF parent = 'audit' AND p_slot = 0 THEN

@@ -55,7 +55,7 @@ DECLARE
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
         RETURN QUERY EXECUTE format('SELECT min((SELECT min(y.due_at_ms) FROM expiry y WHERE y.slot = %s AND y.kind = k)) '
-                                    'FROM unnest(ARRAY[1, 2, 3, 5]::smallint[]) AS k', s);
+                                    'FROM unnest(ARRAY[1, 2, 3, 5, 6]::smallint[]) AS k', s);
     END LOOP;
 END $$;
 
@@ -188,7 +188,7 @@ BEGIN
     END IF;
 END $$;
 
--- One step of retention in a slot, over about p_limit events: first timers, then conversations. It may be repeated. The arrays have the
+-- One step of retention in a slot, over about p_limit events: what deletions have left, timers, and then conversations. It may be repeated. The arrays have the
 -- configured rules by rule_place. p_consumers: those whose cursors an event must be behind before it expires.
 CREATE OR REPLACE FUNCTION expire_slot(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
@@ -207,6 +207,12 @@ BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     PERFORM lock_content(p_slot);
     disappeared := 0; expired := 0; removed := 0;
+    FOR x IN SELECT y.conversation_id, y.seq FROM expiry y WHERE y.slot = p_slot AND y.kind = 6 AND y.due_at_ms IS NOT NULL
+             ORDER BY y.due_at_ms LIMIT 1
+    LOOP
+        DELETE FROM expiry y WHERE y.slot = p_slot AND y.conversation_id = x.conversation_id AND y.kind = 6 AND y.seq = x.seq;
+        PERFORM note_emptied(p_slot, x.conversation_id, x.seq || empty_changes(p_slot, x.conversation_id, ARRAY[x.seq], p_now, p_limit));
+    END LOOP;
     FOR x IN SELECT t.conversation_id, array_agg(t.seq) AS seqs FROM unnest(ARRAY[2, 3]::smallint[]) AS k, LATERAL (
                  SELECT * FROM expiry y WHERE y.slot = p_slot AND y.kind = k AND y.due_at_ms <= p_now ORDER BY y.due_at_ms LIMIT p_limit) t
              GROUP BY 1 ORDER BY min(t.due_at_ms) LIMIT p_limit / visit + 1

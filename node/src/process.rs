@@ -44,7 +44,7 @@ use crate::{
     },
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, LIVE_CHANNEL, TYPING_CHANNEL},
     features::{
-        audit, external_ids, keys,
+        audit, backfill, external_ids, keys,
         monitor::{Alerts, Monitor},
         personal, personal_webhooks, reports,
         retention::{self, RetentionParts},
@@ -241,6 +241,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
     let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses.clone());
     stored_level::start(&stores, raft.map());
+    backfill::start(&stores, table.clone(), raft.map());
     let arrival = Arrival::new(node, raft.clone(), stores.clone());
     supervisor
         .spawn(TaskSpec::fatal("arrival").abort_last(), arrival.clone().watch(peers.clone(), peer_versions.clone()));

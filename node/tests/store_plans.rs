@@ -33,7 +33,7 @@ async fn check(sql: &Client, layout: Layout, name: &str, explain: &str) {
         };
         assert!(scan.contains("Index") && is_narrow, "{layout:?}, {name}: {scan} {condition}");
         // Replies are found by their first message, not by a walk through the log.
-        assert!(!scan.contains("event_s5 y") || scan.contains("event_s5_target"), "{name}: {scan}");
+        assert!(!scan.contains("event_s5 y") || scan.contains("event_s5_target"), "{name}: {plan:#?}");
     }
 }
 

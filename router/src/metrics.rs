@@ -114,7 +114,8 @@ pub fn describe() {
     describe_gauge!(ROOM_VIEWERS, "Sessions that watch a room, counted once for each room");
     describe_counter!(
         ROOM_RESETS,
-        "Viewers sent back to the newest page, by {reason}: slow (the client) or gap (the router missed events)"
+        "Viewers sent back to the newest page, by {reason}: slow (the client), gap (the router missed events) or votes (the \
+         client takes no totals)"
     );
     describe_gauge!(VISITORS, "Sessions without an account");
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");

@@ -1,3 +1,7 @@
+/**
+ * The reactions that users may add. Votes in polls are always allowed.
+ */
+export type AllowedReactions = "any" | "emoji" | "listed";
 /** More of an answer's parts, and the place that its message will have. */
 export type AnswerDelta = {
     question_id: string;
@@ -129,7 +133,7 @@ export type Continuation = {
 export type ConversationChange = {
     /** 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`. */
     name?: string;
-    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `who_…` and `retention_…`. */
+    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `reactions`, `reaction_list`, `who_…` and `retention_…`. */
     settings?: SettingsChange;
     /** A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it is unpinned. One that disappears or expires is unpinned, without an event. */
     pin?: string;
@@ -296,7 +300,7 @@ export type ConversationSettings = {
     audience?: RoomAudience;
     /** What the audience may do. Only the back end sets it. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
@@ -306,6 +310,10 @@ export type ConversationSettings = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
     belongs_to?: string;
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    reactions?: AllowedReactions;
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    reaction_list?: string[];
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -502,6 +510,10 @@ export type Event = {
     deleted?: boolean;
     /** Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`. */
     keeps_unread?: boolean;
+    /** For a vote or a poll's close: the poll's state after it. In `history` also on a poll, from its first vote on. */
+    poll?: PollState;
+    /** With `poll`, for a reaction: the count of its emoji after it. */
+    count?: number;
 };
 /** The description of a file attached to a message. The file itself is stored elsewhere. */
 export type FileAttachment = {
@@ -725,6 +737,14 @@ export type PersonalJobState = "running" | "done" | "failed" | "expired";
 export type Pin = {
     message_id: string;
     message_seq: number;
+};
+/** The state of a poll whose votes the server counts. An option's votes are the count of its reaction. */
+export type PollState = {
+    /** How many users have a vote. */
+    voters: number;
+    closed: boolean;
+    /** Whether an edit has voided votes. */
+    was_reset: boolean;
 };
 export type Profile = {
     user_id: string;
@@ -996,7 +1016,7 @@ export type SettingsChange = {
     audience?: RoomAudience;
     /** What the audience may do. Only the back end sets it. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
@@ -1006,6 +1026,10 @@ export type SettingsChange = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
     belongs_to?: string;
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    reactions?: AllowedReactions;
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    reaction_list?: string[];
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {

@@ -8,6 +8,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
     client::{ClientEventKind, Event, Reactions, Replies},
+    poll::is_vote,
 };
 
 use crate::{
@@ -81,7 +82,7 @@ impl Alteration {
     }
 
     fn change(self, message: &mut Changing) {
-        let Extra { thread, replies, .. } = message.extra;
+        let Extra { thread, replies, is_counted_poll, .. } = message.extra;
         let is_empty = self.content.is_none()
             && self.sealed.ciphertext.is_none()
             && self.extra.content.attachments.is_empty()
@@ -95,9 +96,10 @@ impl Alteration {
                 message.decrypt_state =
                     if self.sealed.ciphertext.is_some() { DecryptState::Waiting } else { DecryptState::NotEncrypted };
                 (message.content, message.sealed, message.reply_to) = (self.content, self.sealed, self.reply_to);
-                let reactions = std::mem::take(&mut message.extra.reactions);
+                let mut reactions = std::mem::take(&mut message.extra.reactions);
+                reactions.retain(|it| !(is_counted_poll && is_vote(&it.emoji)));
                 let app_data = message.extra.content.app_data.take();
-                message.extra = Extra { reactions, thread, replies, ..self.extra };
+                message.extra = Extra { reactions, thread, replies, is_counted_poll, ..self.extra };
                 message.extra.content.app_data = message.extra.content.app_data.take().or(app_data);
                 message.edited_at_ms = Some(self.at_ms);
             }
@@ -110,6 +112,7 @@ impl Alteration {
             ClientEventKind::Reaction => {
                 if let Some(emoji) = &self.extra.emoji {
                     react(&mut message.extra.reactions, emoji, self.extra.change, self.is_mine);
+                    message.extra.is_counted_poll = self.extra.is_counted_poll || is_counted_poll && !is_vote(emoji);
                 }
             }
             ClientEventKind::Message => {

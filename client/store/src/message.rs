@@ -134,6 +134,9 @@ pub struct Extra {
     pub changed: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub merged: Option<Merged>,
+    /// The server counts the votes of this poll, or of the poll that this reaction is to.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_counted_poll: bool,
 }
 
 impl Extra {
@@ -148,6 +151,8 @@ impl Extra {
             replies: event.replies.as_deref().copied(),
             changed: event.changed.clone(),
             merged: event.merged.as_deref().copied(),
+            #[cfg(feature = "v0_6")]
+            is_counted_poll: event.poll.is_some(),
             ..Self::of_content(event)
         }
     }

@@ -67,6 +67,15 @@ impl Append {
         self.terms.change(|terms| (terms.treatment, terms.level) = (Some(treatment), terms.level.max(SAFETY)));
     }
 
+    pub fn withdrawal(&self) -> Option<Withdrawal> {
+        self.terms.get()?.withdrawal
+    }
+
+    /// Who has asked to remove this reaction of another user.
+    pub fn moderator(&self) -> Option<UserId> {
+        if let Withdrawal::Moderator(user) = self.withdrawal()? { Some(user) } else { None }
+    }
+
     /// Whether the sender is this user, now or since a merge.
     pub fn is_by(&self, user: UserId) -> bool {
         self.sender == user || self.terms.get().is_some_and(|terms| terms.former_ids.contains(&user))
@@ -111,7 +120,7 @@ pub struct Terms {
     /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub written: Option<Bytes>,
-    /// For an edit, a deletion or joining: the accounts that were merged into the sender's. Since level 6.
+    /// For an edit, a deletion, a reaction or joining: the accounts that were merged into the sender's. Since level 6.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
     /// For joining: the creator of the invitation is disabled or under a sanction.
@@ -143,6 +152,15 @@ pub struct Terms {
     /// For a ban: only the back end can lift it. Since level 18.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub locks_ban: bool,
+    /// For removing a reaction: the user whose it is, if that is not the sender. Since level 19.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reaction_of: Option<UserId>,
+    /// For removing a reaction: why, if its user has not asked for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withdrawal: Option<Withdrawal>,
+    /// For a ban: its router then starts the removal of what the user wrote.
+    #[serde(skip)]
+    pub removes_messages: bool,
     /// The configured default for how much history a new group shows to members who join. The slot's owner sets it.
     #[serde(skip)]
     pub default_history: HistoryAccess,
@@ -152,6 +170,17 @@ pub struct Terms {
     /// Whether an imported event came with `keeps_unread`.
     #[serde(skip)]
     pub imported_keeps_unread: bool,
+}
+
+/// Why a reaction is removed in its user's name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Withdrawal {
+    /// An admin or the app has asked.
+    Moderator(UserId),
+    /// It goes even from a closed poll.
+    Erasure,
+    /// Its user was merged into this one. It goes only if it is a vote in a poll in which that one has voted too.
+    Merge(UserId),
 }
 
 /// What moderation has decided about an append.

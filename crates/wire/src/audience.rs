@@ -5,6 +5,10 @@ use tertulia_shard_map::ConversationId;
 
 /// The default of `audience_rate`.
 pub const RATE_DEFAULT: u32 = 20;
+/// The most votes a second that a room's audience may send. They do not count against `audience_rate`.
+pub const VOTE_RATE_MAX: u32 = 1000;
+/// Members and followers get each vote, so the rate of votes falls to keep their deliveries a second below this.
+pub const VOTE_DELIVERIES_MAX: u64 = 100_000;
 /// The most grants that a user has. One more ends the oldest.
 pub const GRANTS_MAX: usize = 100;
 /// The most followers of a room. Its owner keeps them all in memory.

@@ -74,6 +74,11 @@ pub(crate) fn check_name(field: &str, name: &str) -> Result<(), ErrorReply> {
     check_shown(field, name)
 }
 
+pub(crate) fn check_reaction(field: &str, emoji: &str) -> Result<(), ErrorReply> {
+    check_text(field, emoji, crate::limits::EMOJI_BYTES)?;
+    check_shown(field, emoji)
+}
+
 pub(crate) fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
     check_text("temp_id", temp_id, TEMP_ID_BYTES)
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
 pub use self::body::*;
-use crate::timer::Timer;
+use crate::{poll::PollState, timer::Timer};
 
 /// What an event is. Its number is stored and sent, and never changes its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -144,13 +144,17 @@ pub struct Since {
     /// For an event whose sender had not seen all messages before it. Since level 18.
     #[serde(default)]
     pub keeps_unread: bool,
+    /// For a poll whose counts are its result. Since level 19.
+    #[serde(default)]
+    pub poll: Option<PollState>,
 }
 
 /// Fields are positional between processes, so only those at the end can be left out.
 impl Serialize for Since {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf, silent, keeps_unread } = self;
-        let optional = [replies.is_some(), timer.is_some(), *on_behalf, *silent, *keeps_unread]
+        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf, silent, keeps_unread, poll } =
+            self;
+        let optional = [replies.is_some(), timer.is_some(), *on_behalf, *silent, *keeps_unread, poll.is_some()]
             .iter()
             .rposition(|is_set| *is_set)
             .map_or(0, |last| last + 1);
@@ -172,6 +176,9 @@ impl Serialize for Since {
         }
         if optional >= 5 {
             fields.serialize_field("keeps_unread", keeps_unread)?;
+        }
+        if optional >= 6 {
+            fields.serialize_field("poll", poll)?;
         }
         fields.end()
     }

@@ -13,7 +13,7 @@ macro_rules! fields {
     (
         $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)? $(= in $own_api:literal)?, )* }
         $(#[doc = $change_doc:tt])* change $change:ident at $path:literal;
-        $( $(#[doc = $doc:tt])* $name:ident: $type:ident = $default:expr, since $level:expr $(, in $api:literal)?
+        $( $(#[doc = $doc:tt])* $name:ident: $type:ident $(<$element:ident>)? = $default:expr, since $level:expr $(, in $api:literal)?
             $(, checked by $check:path)? $(, described as $schema:ident)? $(, omitted if $is_unset:tt)?; )*
     ) => {
         $(#[doc = $state_doc])*
@@ -24,7 +24,7 @@ macro_rules! fields {
             $( $(#[$($own_attribute)*])* $(#[cfg(feature = $own_api)])? pub $own: $own_type $(<$item>)?, )*
             $(
                 $(#[doc = $doc])* $(#[cfg(feature = $api)])? $(#[serde(skip_serializing_if = $is_unset)])?
-                pub $name: $type,
+                pub $name: $type $(<$element>)?,
             )*
         }
 
@@ -46,7 +46,7 @@ macro_rules! fields {
                 $(#[doc = $doc])* $(#[cfg(feature = $api)])?
                 $(#[cfg_attr(feature = "openapi", schema(value_type = Option<$schema>))])?
                 #[serde(skip_serializing_if = "Option::is_none")]
-                pub $name: Option<$type>,
+                pub $name: Option<$type $(<$element>)?>,
             )*
         }
 

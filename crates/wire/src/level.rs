@@ -23,7 +23,7 @@ use tertulia_shard_map::Level;
 /// - 17: [`CROWDS`].
 /// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`], [`ENCRYPTION_POLICY`], [`APP_OWNERSHIP`], [`TEAMS`], [`ROOMS`] and
 ///   [`ANSWERS`].
-/// - 19: [`ACROSS_SLOTS`] and [`SCREENS`].
+/// - 19: [`ACROSS_SLOTS`], [`SCREENS`] and [`COUNTS`].
 pub const LEVEL: Level = ACROSS_SLOTS;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
@@ -118,3 +118,6 @@ pub const ACROSS_SLOTS: Level = Level::new(19);
 
 /// The level of `conversation:previews` and `profile:sync`, with which a client fetches only what its screen lacks.
 pub const SCREENS: Level = Level::new(19);
+
+/// The level at which messages keep counts of their reactions and replies, and the server keeps the rules of reactions and polls.
+pub const COUNTS: Level = Level::new(19);

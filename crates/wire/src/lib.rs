@@ -24,6 +24,8 @@ pub mod limits;
 pub mod markup;
 pub mod msgpack;
 mod open;
+pub mod poll;
+pub mod reactions;
 pub mod reports;
 mod role;
 pub mod sanctions;

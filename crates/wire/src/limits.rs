@@ -60,8 +60,10 @@ client_limits! {
     EMOJI_BYTES: usize = 64;
     /// Most reactions of one user to one message.
     REACTIONS_PER_USER_MAX: u32 = 16;
-    /// Most different emojis of all reactions to one message.
+    /// Most different emojis of all reactions to one message, and in a conversation's `reaction_list`. Votes do not count.
     REACTIONS_PER_MESSAGE_MAX: u32 = 64;
+    /// Most options of a poll.
+    POLL_OPTIONS_MAX: usize = 12;
     /// Most attachments of one message.
     ATTACHMENTS_MAX: usize = 10;
     /// Longest `key` of an attachment.

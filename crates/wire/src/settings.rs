@@ -9,6 +9,8 @@ use crate::audience::{
     AudienceRight, RATE_DEFAULT, RoomAudience,
     settings::{check_rate, is_default, is_default_rate},
 };
+#[cfg(feature = "v0_6")]
+use crate::reactions::AllowedReactions;
 use crate::{
     Custom,
     checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
@@ -112,8 +114,8 @@ fields! {
     audience: RoomAudience = RoomAudience::Nobody, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
     /// What the audience may do. Only the back end sets it.
     audience_may: AudienceRight = AudienceRight::Read, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
-    /// The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back
-    /// end sets it.
+    /// The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not
+    /// count. Only the back end sets it.
     audience_rate: u32 = RATE_DEFAULT, since crate::level::ROOMS, in "v0_5", checked by check_rate, omitted if "is_default_rate";
     /// Whether a room admits people without an account, by a token that names it. Only the back end sets it.
     visitors: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
@@ -124,6 +126,20 @@ fields! {
     /// The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes
     /// it. An id of 26 zeros means nobody. Only the back end sets it.
     belongs_to: UserId = NOBODY, since crate::level::ANSWERS, in "v0_5", omitted if "is_nobody";
+    /// The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone.
+    reactions: AllowedReactions = AllowedReactions::Any, since crate::level::COUNTS, in "v0_6", omitted if "is_default";
+    /// Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off.
+    reaction_list: Vec<String> = Vec::new(), since crate::level::COUNTS, in "v0_6", checked by check_reactions,
+        omitted if "Vec::is_empty";
+}
+
+#[cfg(feature = "v0_6")]
+fn check_reactions(field: &str, list: &[String]) -> Result<(), ErrorReply> {
+    use crate::limits::REACTIONS_PER_MESSAGE_MAX as MOST;
+    if list.len() > MOST as usize {
+        return Err(bad(format!("`data.{field}`: expected at most {MOST} reactions, got {}", list.len())));
+    }
+    list.iter().try_for_each(|emoji| crate::checks::check_reaction(field, emoji))
 }
 
 #[cfg(feature = "v0_5")]
@@ -271,7 +287,15 @@ impl SettingsChange {
                 mentioned_follow: _,
             #[cfg(feature = "v0_5")]
                 belongs_to: _,
+            #[cfg(feature = "v0_6")]
+            reactions,
+            #[cfg(feature = "v0_6")]
+            reaction_list,
         } = self;
+        #[cfg(feature = "v0_6")]
+        if reactions.is_some() || reaction_list.is_some() {
+            return true;
+        }
         who_writes.is_some()
             || who_adds.is_some()
             || who_changes.is_some()
@@ -414,7 +438,7 @@ pub struct ConversationChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`,
-    /// `history`, `slow_mode_s`, `who_…` and `retention_…`.
+    /// `history`, `slow_mode_s`, `reactions`, `reaction_list`, `who_…` and `retention_…`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settings: Option<SettingsChange>,
     /// A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it

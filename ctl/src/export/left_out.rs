@@ -15,7 +15,11 @@ const ROWS: [(&str, &str, &str); 12] = [
         "conversation",
         "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM (to_jsonb(t) ->> 'deleted_seq')::bigint",
     ),
-    ("groups' lists of bans", "conversation", "to_jsonb(t) ->> 'banned' IS NOT NULL"),
+    (
+        "groups' lists of bans",
+        "conversation",
+        "to_jsonb(t) ->> 'banned' IS NOT NULL OR (to_jsonb(t) ->> 'ban_count')::int > 0",
+    ),
     ("rooms' followers", "member", "left_seq IS NULL AND to_jsonb(t) ->> 'follows_until_ms' IS NOT NULL"),
     ("scheduled messages", "schedule", "state IN ('waiting', 'sending', 'failed')"),
     ("held messages", "report", "kind = 'held' AND (state = 'open' OR is_pending)"),
@@ -27,7 +31,7 @@ const ROWS: [(&str, &str, &str); 12] = [
     ("messages between devices", "key_message", "body <> ''"),
     ("entries of key backups", "key_backup", "body <> ''"),
 ];
-const UNCOUNTED: &str = "never exported: the files in the bucket; users' drafts, mutes and other private settings";
+const UNCOUNTED: &str = "never exported: the files in the bucket; users' drafts, mutes and other not_listed settings";
 
 #[derive(Debug, Clone, Default)]
 pub struct LeftOut(BTreeMap<&'static str, u64>);
@@ -65,12 +69,13 @@ mod tests {
     #[test]
     fn every_table_of_a_slot_is_exported_or_named() {
         let exported = ["conversation", "member", "event", "reaction", "block", "profile", "user_text", "expiry"];
-        let private = ["inbox", "notice"];
+        // Bans are counted by `conversation`, because an older store lacks their table.
+        let not_listed = ["inbox", "notice", "ban"];
         let sql = include_str!("../../../migrations/functions/partitions.sql");
         let list = sql.split_once("SELECT ARRAY[").unwrap().1.split_once(']').unwrap().0;
         for table in list.split(',').map(|name| name.trim().trim_matches('\'')) {
             assert!(
-                exported.contains(&table) || private.contains(&table) || ROWS.iter().any(|it| it.1 == table),
+                exported.contains(&table) || not_listed.contains(&table) || ROWS.iter().any(|it| it.1 == table),
                 "{table}"
             );
         }

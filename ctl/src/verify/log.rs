@@ -1,14 +1,15 @@
 //! Checks that need only one slot's tables. They run in SQL, because a slot may have millions of events.
 
-use std::{collections::BTreeSet, pin::pin};
+use std::pin::pin;
 
 use futures_util::TryStreamExt as _;
 use tertulia_shard_map::{DirectPair, SlotCount, StoreId};
-use tertulia_wire::{BodyError, Open, ReactionBody, ReactionChange, client::ConversationSettings, decode_reaction};
+use tertulia_wire::{Open, client::ConversationSettings};
 use tokio_postgres::Row;
 
 use super::{
     check::{Check, Findings, Violation},
+    responses,
     store::{Snapshot, conversation, number, user},
 };
 
@@ -28,7 +29,7 @@ const CHECKS: [(Check, &str); 13] = [
     (Check::Contents, DELETIONS),
     (Check::Contents, TARGETS),
     (Check::Contents, MESSAGES),
-    (Check::Contents, REACTIONS),
+    (Check::Contents, responses::WITHOUT_MESSAGE),
     (Check::Members, MEMBERS),
     (Check::Members, MARKS),
     (Check::Cursors, CURSORS),
@@ -119,7 +120,8 @@ const MESSAGES: &str = "WITH about AS ( \
             WHEN m.deleted_at_ms IS DISTINCT FROM a.deleted_at_ms AND (a.deleted_at_ms IS NOT NULL OR r.id IS NULL) \
                 THEN 'its deletion and the log''s are not the same' \
             WHEN m.deleted_at_ms IS NOT NULL AND length(m.body) > 0 THEN 'it is deleted, and has a content' \
-            WHEN m.deleted_at_ms IS NOT NULL AND a.edit_has_content THEN 'it is deleted, and an edit of it has a content' \
+            WHEN m.deleted_at_ms IS NOT NULL AND a.edit_has_content AND (m.conversation_id, m.seq) NOT IN {being emptied} \
+                THEN 'it is deleted, and an edit of it has a content' \
             WHEN m.deleted_at_ms IS NOT NULL THEN NULL \
             WHEN length(m.body) = 0 THEN 'it has no content, and is not deleted' \
             WHEN m.edited_at_ms IS DISTINCT FROM e.created_at_ms THEN 'its last edit is not the log''s' \
@@ -130,23 +132,6 @@ const MESSAGES: &str = "WITH about AS ( \
         LEFT JOIN event_s{slot} e ON e.conversation_id = a.conversation_id AND e.seq = a.last_edit \
         WHERE m.kind = 1) \
      SELECT conversation_id, sender_id, format('message at seq %s: %s', seq, what) FROM found WHERE what IS NOT NULL";
-
-const REACTIONS: &str = "WITH found AS ( \
-        SELECT r.conversation_id, r.user_id, r.message_seq, CASE \
-            WHEN m.kind IS DISTINCT FROM 1 THEN 'there is no message' \
-            WHEN m.deleted_at_ms IS NOT NULL THEN 'the message is deleted' END AS what \
-        FROM {reaction} r \
-        LEFT JOIN event_s{slot} m ON m.conversation_id = r.conversation_id AND m.seq = r.message_seq) \
-     SELECT conversation_id, user_id, format('a reaction to seq %s: %s', message_seq, what) FROM found WHERE what IS NOT NULL";
-
-/// For each user and undeleted message: the reaction events in order, and the stored reactions.
-const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{slot} WHERE kind = 1 AND deleted_at_ms IS NULL), \
-     sent AS (SELECT e.conversation_id, e.sender_id AS user_id, e.target_seq AS seq, array_agg(e.body ORDER BY e.seq) AS bodies \
-        FROM event_s{slot} e JOIN open o ON o.conversation_id = e.conversation_id AND o.seq = e.target_seq \
-        WHERE e.kind = 4 AND length(e.body) > 0 GROUP BY 1, 2, 3), \
-     held AS (SELECT r.conversation_id, r.user_id, r.message_seq AS seq, array_agg(r.emoji) AS emojis \
-        FROM {reaction} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
-     SELECT conversation_id, user_id, seq, sent.bodies, held.emojis FROM sent FULL JOIN held USING (conversation_id, user_id, seq)";
 
 /// Checks members and their count. In a direct conversation, a merge of accounts may have replaced one of the two
 /// users.
@@ -217,13 +202,15 @@ pub async fn check(
     ] {
         findings.checked(check, checked);
     }
-    for (check, statement) in CHECKS {
+    for (check, statement) in
+        CHECKS.into_iter().chain(responses::KEPT_COUNTS.into_iter().filter(|_| snapshot.has_counts))
+    {
         let mut rows = pin!(snapshot.rows(statement).await?);
         while let Some(row) = rows.try_next().await? {
             findings.add(violation(snapshot, store, check, &row)?);
         }
     }
-    reactions(snapshot, store, findings).await?;
+    responses::replay(snapshot, store, findings).await?;
     placement(snapshot, store, slots, findings).await?;
     Ok(volume)
 }
@@ -238,42 +225,6 @@ fn violation(snapshot: &Snapshot<'_>, store: StoreId, check: Check, row: &Row) -
         user: if is_there(1)? { Some(user(row, 1)?) } else { None },
         what: row.try_get(2)?,
     })
-}
-
-/// Checks that the stored reactions match a replay of the reaction events.
-async fn reactions(snapshot: &Snapshot<'_>, store: StoreId, findings: &mut Findings) -> anyhow::Result<()> {
-    let mut rows = pin!(snapshot.rows(REACTED).await?);
-    while let Some(row) = rows.try_next().await? {
-        let (bodies, held): (Option<Vec<&[u8]>>, Option<Vec<String>>) = (row.try_get(3)?, row.try_get(4)?);
-        let (held, sent) = (held.into_iter().flatten().collect(), sent_reactions(&bodies.unwrap_or_default()));
-        let what = match sent {
-            Ok(sent) if sent == held => continue,
-            Ok(sent) => format!("the reactions are {held:?}, the log says {sent:?}"),
-            Err(error) => format!("a reaction cannot be read: {error}"),
-        };
-        findings.add(Violation {
-            check: Check::Contents,
-            store,
-            slot: snapshot.slot,
-            conversation: Some(conversation(&row, 0)?),
-            user: Some(user(&row, 1)?),
-            what: format!("message at seq {}: {what}", number(&row, 2)?),
-        });
-    }
-    Ok(())
-}
-
-/// Replays one user's reaction events on one message, and returns the remaining emoji.
-fn sent_reactions(bodies: &[&[u8]]) -> Result<BTreeSet<String>, BodyError> {
-    let mut left = BTreeSet::new();
-    for body in bodies {
-        let ReactionBody { emoji, change } = decode_reaction(body)?;
-        match change {
-            ReactionChange::Add => drop(left.insert(emoji)),
-            ReactionChange::Remove => drop(left.remove(&emoji)),
-        }
-    }
-    Ok(left)
 }
 
 /// Checks that ids hash to this slot, and that a direct conversation's id derives from its two users.
@@ -318,23 +269,4 @@ async fn placement(
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use tertulia_wire::encode_reaction;
-
-    use super::*;
-
-    #[test]
-    fn replaying_reaction_events_yields_the_current_reactions() {
-        let body = |emoji: &str, change| encode_reaction(&ReactionBody { emoji: emoji.to_owned(), change });
-        let (add, remove) = (ReactionChange::Add, ReactionChange::Remove);
-        let bodies =
-            [body("a", add), body("b", add), body("a", remove), body("c", add), body("c", remove), body("c", add)];
-        let bodies: Vec<&[u8]> = bodies.iter().map(|body| body.as_ref()).collect();
-        assert_eq!(sent_reactions(&bodies).unwrap(), ["b".to_owned(), "c".to_owned()].into());
-        assert_eq!(sent_reactions(&[]).unwrap(), BTreeSet::new());
-        assert!(sent_reactions(&[b"nonsense"]).is_err());
-    }
 }

@@ -18,6 +18,7 @@ mod inbox;
 mod log;
 mod mailboxes;
 mod report;
+mod responses;
 pub mod store;
 mod stray;
 

@@ -166,6 +166,8 @@ pub struct Snapshot<'a> {
     pub fence: StoredFence,
     /// Whether the store has the journal of watermarks, which the previous release lacks.
     has_journal: bool,
+    /// Whether its messages can have counts, which the previous release lacks too.
+    pub has_counts: bool,
 }
 
 impl<'a> Snapshot<'a> {
@@ -181,8 +183,8 @@ impl<'a> Snapshot<'a> {
             Err(error) => Err(error.into()),
         };
         if let Ok(Some(fence)) = fence {
-            let has_journal = client.query_one(HAS_JOURNAL, &[]).await?.try_get(0)?;
-            return Ok(Some(Self { client, slot, fence, has_journal }));
+            let has = client.query_one(HAS_JOURNAL_AND_COUNTS, &[]).await?;
+            return Ok(Some(Self { client, slot, fence, has_journal: has.try_get(0)?, has_counts: has.try_get(1)? }));
         }
         client.batch_execute("ROLLBACK").await?;
         fence.map(|_| None)
@@ -195,10 +197,14 @@ impl<'a> Snapshot<'a> {
         statement.replace("{marks of m}", MARKS_OF_M).replace("{journal}", journal)
     }
 
-    /// Streams the result, so that its size does not matter.
+    /// Streams the result, so that its size does not matter. `{being emptied}` is the deleted messages whose edits and
+    /// reactions readers still hide, and `{poll_round}` is that column.
     pub async fn rows(&self, statement: &str) -> anyhow::Result<RowStream> {
         let none: [&(dyn ToSql + Sync); 0] = [];
-        Ok(self.client.query_raw(&of_slot(&self.with_journal(statement), self.slot), none).await?)
+        let (emptied, round) =
+            if self.has_counts { (BEING_EMPTIED, "poll_round") } else { (NONE_BEING_EMPTIED, "NULL::bigint") };
+        let statement = self.with_journal(statement).replace("{being emptied}", emptied).replace("{poll_round}", round);
+        Ok(self.client.query_raw(&of_slot(&statement, self.slot), none).await?)
     }
 
     pub async fn end(self) -> anyhow::Result<()> {
@@ -219,7 +225,10 @@ async fn fence(client: &Client, slot: Slot) -> anyhow::Result<Option<StoredFence
 /// The tables that the checks of a snapshot read, beside the log.
 const CHECKED: [&str; 6] = ["conversation", "member", "reaction", "inbox", "block", "profile"];
 
-const HAS_JOURNAL: &str = "SELECT to_regproc('journaled_marks') IS NOT NULL";
+const HAS_JOURNAL_AND_COUNTS: &str =
+    "SELECT to_regproc('journaled_marks') IS NOT NULL, to_regproc('count_responses') IS NOT NULL";
+const BEING_EMPTIED: &str = "(SELECT conversation_id, seq FROM expiry WHERE slot = {slot} AND kind = 6)";
+const NONE_BEING_EMPTIED: &str = "(SELECT NULL::uuid, NULL::bigint WHERE false)";
 const NO_JOURNAL: &str = "(SELECT * FROM member WHERE false)";
 const MARKS_OF_M: &str = "LEFT JOIN (SELECT conversation_id, user_id, max(delivered_seq) AS delivered_seq, max(read_seq) AS read_seq \
             FROM {journal} j GROUP BY 1, 2) ahead ON ahead.conversation_id = m.conversation_id AND ahead.user_id = m.user_id \

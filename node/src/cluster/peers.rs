@@ -19,8 +19,8 @@ use tertulia_wire::{
     EventRecord,
     client::WhoAddsMe,
     cluster::{
-        Append, Appended, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, ROOMS, Reader,
-        Refusal, WhoAddsRead,
+        Append, Appended, COUNTS, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, ROOMS,
+        Reader, Refusal, WhoAddsRead,
         call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
@@ -153,12 +153,16 @@ impl Peers {
         if room.is_direct() || self.level() < ROOMS {
             return Ok(None);
         }
-        let rules = match self.ask_owner(|map| map.slot_of_conversation(room), call::rooms::Rules { room }).await {
-            Err(Refusal::NotFound) => return Ok(None),
-            rules => rules?,
+        let Some(person) = self.profile(user).await?.map(|it| it.person(user, room)) else { return Ok(None) };
+        let slot = |map: &ShardMap| map.slot_of_conversation(room);
+        let rules = match self.level() >= COUNTS {
+            true => self.ask_owner(slot, call::rooms::RulesFor { room, ids: person.ids().copied().collect() }).await,
+            false => self.ask_owner(slot, call::rooms::Rules { room }).await,
         };
-        let is_admitted = self.profile(user).await?.is_some_and(|it| rules.admit(&it.person(user, room), unix_ms()));
-        Ok(is_admitted.then_some(Reader::Viewer(user)))
+        match rules {
+            Err(Refusal::NotFound) => Ok(None),
+            rules => Ok(rules?.admit(&person, unix_ms()).then_some(Reader::Viewer(user))),
+        }
     }
 
     /// A user's profile, or `None` if the user has none.

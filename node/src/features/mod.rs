@@ -1,6 +1,7 @@
 //! Features beside the path of a message. The log, fan-out and mailboxes depend on none of them.
 
 pub(crate) mod audit;
+pub(crate) mod backfill;
 pub(crate) mod external_ids;
 pub(crate) mod keys;
 pub(crate) mod monitor;

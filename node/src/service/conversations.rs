@@ -18,7 +18,7 @@ use tertulia_wire::{
 use super::{NodeService, Shared};
 use crate::{
     cluster::slots::Serving,
-    log::append::{APP, Request},
+    log::append::{APP, Request, in_name_of_its_user},
     store::{Store, cache::At},
 };
 
@@ -27,6 +27,7 @@ const HEADS_MAX: usize = 16 * 1024;
 
 impl NodeService {
     pub(super) fn append(&self, from: PeerName, mut append: Box<Append>, trace: Option<Trace>, reply: Responder) {
+        in_name_of_its_user(&mut append);
         if is_on_behalf(from, &append) && self.shared.peers.level() >= ON_BEHALF {
             append.terms.change(|terms| terms.on_behalf = true);
         }

@@ -8,6 +8,7 @@ use tertulia_shard_map::{ReportId, Slot, StoreId};
 use tertulia_wire::{
     Trace,
     client::{CreateReport, Reply, ReportTarget, Reported},
+    cluster::COUNTS,
     cluster::{
         Answer, Append, Refusal, Remove, ReportAnswer, ReportCall, ReportOrder, ReportPosition, ReportsRead, Resolve,
     },
@@ -91,7 +92,9 @@ impl SlotReports {
                 store.removals(slot, epoch, user).await.map(ReportAnswer::Removals).map_err(refusal)
             }
             ReportCall::Written(read) => {
-                store.written(slot, epoch, &read).await.map(ReportAnswer::Written).map_err(refusal)
+                let mut page = store.written(slot, epoch, &read).await.map_err(refusal)?;
+                page.reactions.retain(|_| self.shared.peers.level() >= COUNTS);
+                Ok(ReportAnswer::Written(page))
             }
         }
     }
@@ -161,12 +164,12 @@ impl SlotReports {
     }
 
     async fn remove(&self, remove: Remove) -> Result<ReportAnswer, Refusal> {
-        let Remove { user, temp_id, conversation, since_ms } = remove;
+        let Remove { user, temp_id, conversation, since_ms, by } = remove;
         let id = ReportId::derived(user, &[b"removal ", temp_id.as_bytes()].concat());
         let payload_hash = hash(&(conversation, since_ms));
-        self.file(Filing { id, user, conversation, payload_hash, what: Filed::Removal { since_ms } }).await?;
+        self.file(Filing { id, user, conversation, payload_hash, what: Filed::Removal { since_ms, by } }).await?;
         match self.case(id).await? {
-            Some((Case::Removal(removal, _), _)) => Ok(ReportAnswer::Removal(removal)),
+            Some((Case::Removal { removal, .. }, _)) => Ok(ReportAnswer::Removal(removal)),
             _ => Err(Refusal::Internal),
         }
     }

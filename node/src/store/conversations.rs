@@ -15,7 +15,7 @@ use super::{
 
 /// Uses the primary key.
 const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
-            c.settings, c.deleted_seq \
+            c.settings, c.deleted_seq, c.ban_count + coalesce(cardinality(c.banned), 0) AS ban_count \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id LIMIT 1) c";
 /// The newest events of each conversation, newest first. Uses the partition's index on (conversation_id, seq).
@@ -51,6 +51,7 @@ pub struct StoredConversation {
     pub id: ConversationId,
     pub kind: WrittenKind,
     pub member_count: u64,
+    pub ban_count: usize,
     pub created_by: UserId,
     pub created_at_ms: i64,
     /// Up to [`NEWEST_EVENTS`] or [`NEWEST_DIRECT_EVENTS`], newest first.
@@ -143,6 +144,7 @@ fn conversation(id: ConversationId, row: &Row) -> Result<StoredConversation, Sto
         id,
         kind,
         member_count: counter(row.try_get(6)?),
+        ban_count: row.try_get::<_, i32>("ban_count")?.unsigned_abs() as usize,
         created_by: user_from(row.try_get(7)?),
         created_at_ms: row.try_get(8)?,
         settings: open(row, 9)?,

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, Slot, UserId};
-use tertulia_wire::{EventKind, Role, client::Timer, limits::REACTIONS_PER_MESSAGE_MAX};
+use tertulia_wire::{EventKind, Role, client::Timer, poll};
 use tokio_postgres::Row;
 
 use super::{
@@ -13,6 +13,7 @@ use super::{
     conversations::{event_kind, member, role},
     counter, event_column,
     look_up::column_of,
+    responses::{StoredReactions, counted, reaction_columns},
     retention::timer_from,
     slot_column, user_column, user_from,
 };
@@ -21,31 +22,35 @@ use super::{
 /// delete event.
 macro_rules! has_expired {
     () => {
-        "(e.deleted_at_ms IS NOT NULL AND NOT EXISTS (SELECT 1 FROM conversation c, event d \
-              WHERE c.slot = $1 AND c.id = e.conversation_id AND c.floor_seq < e.seq \
-                AND d.slot = $1 AND d.conversation_id = e.conversation_id AND d.target_seq = e.seq AND d.kind IN (3, 131) OFFSET 0))"
+        "(e.deleted_at_ms IS NOT NULL AND NOT EXISTS (SELECT 1 FROM conversation c, (SELECT FROM event y \
+                  WHERE y.slot = $1 AND y.conversation_id = e.conversation_id AND y.target_seq = e.seq \
+                    AND target_role(y.kind, y.body) = 3 ORDER BY y.seq + 0 LIMIT 1) deletion \
+              WHERE c.slot = $1 AND c.id = e.conversation_id AND c.floor_seq < e.seq OFFSET 0))"
     };
 }
 pub(super) use has_expired;
 
-/// Reads one slot: the message by the partition's index on (id), its replies by (conversation_id, target_seq), and its
-/// reactions by primary key. If retention has deleted the row of a thread's first message, a reply stands in for it.
+/// Reads one slot: the message by the partition's index on (id), its replies by the index of targets, and its reactions by
+/// primary key. If retention has deleted the row of a thread's first message, a reply stands in for it.
 const TARGETS: &str = concat!(
-    "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at_ms IS NOT NULL, \
-            ARRAY(SELECT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
-                  AND r.message_seq = e.seq AND r.user_id = want.user_id), \
-            ARRAY(SELECT DISTINCT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
-                  AND r.message_seq = e.seq LIMIT $5), e.target_seq IS NOT NULL, e.timer_s, e.edited_at_ms, \
-            EXISTS (SELECT 1 FROM event y WHERE y.slot = $1 AND y.conversation_id = want.conversation \
-                    AND y.target_seq = e.seq AND y.kind = 1 OFFSET 0), ",
+    "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at_ms IS NOT NULL, e.target_seq IS NOT NULL, e.timer_s, e.edited_at_ms, \
+            coalesce(e.reply_count > 0, EXISTS (SELECT 1 FROM event y WHERE y.slot = $1 AND y.conversation_id = want.conversation \
+                    AND y.target_seq = e.seq AND target_role(y.kind, y.body) = 1 AND y.kind = 1 ORDER BY y.seq + 0 OFFSET 0)), ",
     has_expired!(),
+    ", e.poll_body, e.poll_body IS NOT NULL AND e.poll_closed IS NULL AND EXISTS (SELECT 1 FROM reaction r WHERE r.slot = $1 \
+            AND r.conversation_id = want.conversation AND r.message_seq = e.seq AND r.user_id = e.sender_id AND r.emoji = $6 OFFSET 0), ",
+    reaction_columns!("want.conversation", "want.user_id"),
     " FROM unnest($2::uuid[], $3::uuid[], $4::uuid[]) WITH ORDINALITY AS want (conversation, message, user_id, ord) \
-     JOIN LATERAL (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.edited_at_ms, x.target_seq, x.timer_s \
+     JOIN LATERAL (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.edited_at_ms, x.target_seq, x.timer_s, \
+                          x.reply_count, x.reaction_emojis, x.reaction_counts, x.voter_count, x.poll_closed, x.poll_round, \
+                          CASE WHEN position($5::bytea IN x.body) > 0 THEN x.body END AS poll_body \
                    FROM event x WHERE x.slot = $1 AND x.id = want.message AND x.conversation_id = want.conversation \
-                   UNION ALL SELECT y.conversation_id, y.target_seq, y.kind, y.sender_id, 0, NULL, NULL, NULL \
+                   UNION ALL SELECT y.conversation_id, y.target_seq, y.kind, y.sender_id, 0, NULL, NULL, NULL, \
+                          NULL, NULL, NULL, NULL, NULL, NULL, NULL \
                    FROM event y WHERE y.slot = $1 AND y.conversation_id = want.conversation AND y.target_id = want.message AND y.kind = 1 \
                        AND y.target_seq <= (SELECT c.removed_seq FROM conversation c WHERE c.slot = $1 AND c.id = want.conversation) \
-                   LIMIT 1) e ON true"
+                   LIMIT 1) e ON true",
+    counted!("want.conversation")
 );
 /// Reads one slot, by the partition's index on (id).
 const BODIES: &str = "SELECT want.ord, e.body FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, message, ord) \
@@ -104,11 +109,32 @@ pub struct StoredTarget {
     /// Whether the message is a reply in a thread.
     pub is_reply: bool,
     pub has_replies: bool,
-    /// The user's reactions.
-    pub own_emojis: Vec<String>,
-    /// The distinct emojis of all users' reactions, loaded up to the limit plus one.
-    pub emojis: Vec<String>,
+    pub reactions: StoredReactions,
+    /// The message's content, if that may be a poll.
+    pub poll_body: Option<Bytes>,
+    /// For a poll whose counts are no result: whether its author has closed it.
+    pub is_closed_by_author: bool,
     pub timer: Option<Timer>,
+}
+
+impl StoredTarget {
+    /// A message as it is sent.
+    pub fn new(seq: Seq, sender: UserId) -> Self {
+        Self {
+            seq,
+            kind: EventKind::Message,
+            sender,
+            deleted: false,
+            has_expired: false,
+            edited_at_ms: None,
+            is_reply: false,
+            has_replies: false,
+            reactions: StoredReactions::default(),
+            poll_body: None,
+            is_closed_by_author: false,
+            timer: None,
+        }
+    }
 }
 
 /// The fields by which a group's members are ranked when an owner must be replaced.
@@ -141,7 +167,8 @@ impl Store {
                 column_of(keys, |key| conversation_column(key.conversation)),
                 column_of(keys, |key| event_column(key.message)),
                 column_of(keys, |key| user_column(key.user)),
-                Box::new(i64::from(REACTIONS_PER_MESSAGE_MAX) + 1),
+                Box::new(poll::TYPE.as_bytes()),
+                Box::new(poll::CLOSING),
             ]
         };
         let read = |row: &Row| {
@@ -150,13 +177,14 @@ impl Store {
                 kind: event_kind(row.try_get(2)?)?,
                 sender: user_from(row.try_get(3)?),
                 deleted: row.try_get(4)?,
-                own_emojis: row.try_get(5)?,
-                emojis: row.try_get(6)?,
-                is_reply: row.try_get(7)?,
-                timer: row.try_get::<_, Option<i32>>(8)?.map(timer_from),
-                edited_at_ms: row.try_get(9)?,
-                has_replies: row.try_get(10)?,
-                has_expired: row.try_get(11)?,
+                is_reply: row.try_get(5)?,
+                timer: row.try_get::<_, Option<i32>>(6)?.map(timer_from),
+                edited_at_ms: row.try_get(7)?,
+                has_replies: row.try_get(8)?,
+                has_expired: row.try_get(9)?,
+                poll_body: row.try_get::<_, Option<Vec<u8>>>(10)?.map(Bytes::from),
+                is_closed_by_author: row.try_get(11)?,
+                reactions: StoredReactions::of(row, 12)?,
             })
         };
         self.look_up(TARGETS, keys, |key| key.slot, columns, read).await

@@ -83,6 +83,11 @@ impl From<PoolError> for StoreError {
 }
 
 impl StoreError {
+    /// Whether Postgres has ended the statement, as it does at its timeout.
+    pub fn is_cancelled(&self) -> bool {
+        matches!(self, Self::Rejected(e) if e.code() == Some(&SqlState::QUERY_CANCELED))
+    }
+
     pub(super) fn is_lock_timeout(&self) -> bool {
         matches!(self, Self::Rejected(e) if e.code() == Some(&SqlState::LOCK_NOT_AVAILABLE))
     }

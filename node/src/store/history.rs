@@ -3,8 +3,7 @@
 
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot};
 use tertulia_wire::{
-    EventRecord, ReactionCount,
-    client::Replies,
+    EventRecord,
     cluster::{GroupSize, HistoryBatchRead, HistoryEvents, HistoryFrom, HistoryOf, HistoryRange, HistoryRead, Reader},
     limits::{HISTORY_PAGE_BYTES, HISTORY_PAGE_MAX},
 };
@@ -14,8 +13,9 @@ use uuid::Uuid;
 use super::{
     Store, StoreError, column, conversation_column, conversation_from, counter, event_from,
     meter::Query,
-    record::{RECORD_COLUMNS, record, record_columns},
-    user_column, user_from,
+    record::record_columns,
+    responses::{response_columns, responses, shown},
+    user_column,
 };
 
 /// Whether this node owns slot `$1` at epoch `$2`. By primary key.
@@ -57,33 +57,14 @@ macro_rules! view {
     };
 }
 
-/// The reactions and the replies to an event `e`, where it is a message. By primary key, and by the partition's index
-/// on (conversation_id, target_seq): `+ 0` keeps Postgres from walking the log for the last reply.
-macro_rules! responses {
-    ($conversation:literal) => {
-        concat!(
-            "LEFT JOIN LATERAL (SELECT array_agg(g.emoji ORDER BY g.emoji) AS emojis, array_agg(g.n ORDER BY g.emoji) AS counts, \
-                                       array_agg(g.mine ORDER BY g.emoji) AS mine \
-                  FROM (SELECT r.emoji, count(*) AS n, bool_or(r.user_id = $6) AS mine FROM reaction r \
-                        WHERE r.slot = $1 AND r.message_seq = e.seq AND r.conversation_id = ",
-            $conversation,
-            " GROUP BY r.emoji) g) rx ON e.kind = 1 AND e.deleted_at_ms IS NULL \
-             LEFT JOIN LATERAL (SELECT count(*) OVER () AS replies, y.id AS reply_id, y.seq AS reply_seq, y.sender_id AS reply_by, \
-                                       y.created_at_ms AS reply_at \
-                  FROM event y WHERE y.slot = $1 AND y.target_seq = e.seq AND y.kind = 1 AND y.conversation_id = ",
-            $conversation,
-            " ORDER BY y.seq + 0 DESC LIMIT 1) th ON e.kind = 1"
-        )
-    };
-}
-
 /// Reads by primary keys, and the partition's index on (conversation_id, seq).
 macro_rules! history {
     ($events:expr, $range:literal) => {
         concat!(
             "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
             record_columns!(),
-            ", rx.emojis, rx.counts, rx.mine, th.* FROM ",
+            response_columns!("$5"),
+            " FROM ",
             view!("$5"),
             "LEFT JOIN LATERAL (SELECT * FROM ",
             $events,
@@ -98,7 +79,6 @@ macro_rules! history {
 pub(super) use first_seq;
 pub(super) use history;
 pub(super) use owner;
-pub(super) use responses;
 pub(super) use view;
 
 const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
@@ -109,6 +89,9 @@ const NEWEST_MESSAGES: &str = history!(
     "e.seq > head.last_seq - $8 AND e.deleted_at_ms IS NULL AND (e.kind = 1 OR e.kind = 129 AND e.seq > head.last_seq - $9::bigint / 2) \
      ORDER BY e.seq DESC"
 );
+/// The messages `$8` that are not deleted.
+const SOME_MESSAGES: &str =
+    history!("event", "e.seq = ANY ($8::bigint[]) AND e.kind = 1 AND e.deleted_at_ms IS NULL ORDER BY e.seq");
 const NEWEST_MESSAGES_EVENTS_MAX: u64 = 5_000;
 /// The number of [`view!`] columns that precede an event's own.
 pub(super) const READER_VIEW_COLUMNS: usize = 6;
@@ -118,7 +101,8 @@ pub(super) const READER_VIEW_COLUMNS: usize = 6;
 const HISTORY_BATCH: &str = concat!(
     "SELECT * FROM (SELECT head.owner, head.first_seq, head.last_seq, want.id AS conversation, ",
     record_columns!(),
-    ", rx.emojis, rx.counts, rx.mine, th.*, want.ord, \
+    response_columns!("want.id"),
+    ", want.ord, \
        sum(coalesce(octet_length(e.body), 0) + 64) OVER (ORDER BY want.ord, e.seq ROWS UNBOUNDED PRECEDING) AS bytes \
      FROM unnest($5::uuid[], $8::bigint[]) WITH ORDINALITY AS want (id, after, ord) CROSS JOIN LATERAL ",
     view!("want.id"),
@@ -141,12 +125,15 @@ const HEAD: &str = concat!(
     view!("$5")
 );
 
-/// Reads the [`ReaderView`], and the reader's own reactions to a range of messages. Uses primary keys.
+/// Reads the [`ReaderView`], and the reader's own reactions to the messages `$8`. Uses primary keys.
 const READER_VIEW: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, own.seqs, own.emojis FROM ",
     view!("$5"),
-    "LEFT JOIN LATERAL (SELECT array_agg(r.message_seq) AS seqs, array_agg(r.emoji) AS emojis FROM reaction r \
-         WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq BETWEEN $8 AND $9 AND r.user_id = $6) own ON true"
+    "LEFT JOIN LATERAL (SELECT array_agg(r.message_seq) AS seqs, array_agg(r.emoji) AS emojis FROM unnest($8::bigint[]) AS message (seq) \
+         CROSS JOIN LATERAL (SELECT * FROM reaction x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.message_seq = message.seq \
+                             AND x.user_id = $6 OFFSET 0) r \
+         WHERE is_current(r.emoji, r.poll_round, \
+                          (SELECT e.poll_round FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = message.seq))) own ON true"
 );
 
 /// The seqs that a reader may read, and the conversation's current version, from one snapshot.
@@ -250,6 +237,21 @@ impl Store {
         }))
     }
 
+    /// These messages, as far as they are not deleted and fit in a page.
+    pub async fn messages(
+        &self,
+        at: (Slot, Epoch),
+        conversation: ConversationId,
+        seqs: &[Seq],
+    ) -> Result<Option<HistoryEvents>, StoreError> {
+        let (range, limit) = (HistoryRange::After(Seq::ZERO), seqs.len() as u32);
+        let read = HistoryRead { conversation, reader: Reader::App, range, limit };
+        let (seqs, fetch) = (Vec::from_iter(seqs.iter().map(|seq| column(seq.get()))), i64::from(limit));
+        let rows =
+            self.read_as((Query::History, SOME_MESSAGES), at, conversation, read.reader, &[&seqs, &fetch]).await?;
+        Ok(found_history(&rows, &read)?.map(|found| found.page))
+    }
+
     /// The events after a given seq in each of several conversations, in request order. Omits conversations that the
     /// reader may not read, or that do not fit in the page.
     pub async fn history_batch(
@@ -301,11 +303,11 @@ impl Store {
         slot: Slot,
         epoch: Epoch,
         read: &HistoryRead,
-        reacted: (Seq, Seq),
+        reacted: &[Seq],
     ) -> Result<Option<(ReaderView, Vec<OwnReaction>)>, StoreError> {
-        let (from, to) = (column(reacted.0.get()), column(reacted.1.get()));
+        let reacted = Vec::from_iter(reacted.iter().map(|seq| column(seq.get())));
         let query = (Query::Sight, READER_VIEW);
-        let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[&from, &to]).await?;
+        let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[&reacted]).await?;
         let row = owned(&rows)?;
         let Some(view) = view_of(row)? else { return Ok(None) };
         let seqs: Vec<i64> = row.try_get::<_, Option<_>>(READER_VIEW_COLUMNS)?.unwrap_or_default();
@@ -376,40 +378,9 @@ pub(super) fn ranged(range: HistoryRange, [after, before]: [&str; 2]) -> (&str, 
     }
 }
 
-/// Reads a record from column `first` on, and behind it those of [`responses!`].
-pub(super) fn shown(row: &Row, first: usize) -> Result<EventRecord, StoreError> {
-    let mut record = record(row, first)?;
-    let (reactions, replies) = (reactions(row, first + RECORD_COLUMNS)?, replies(row, first + RECORD_COLUMNS + 3)?);
-    if !reactions.is_empty() || replies.is_some() {
-        let since = record.since.get_or_insert_default();
-        (since.reactions, since.replies) = (reactions, replies);
-    }
-    Ok(record)
-}
-
 pub fn page_bytes(record: &EventRecord) -> usize {
     let reactions = record.since.iter().flat_map(|since| &since.reactions);
     record.body.len() + reactions.map(|it| it.emoji.len() + REACTION_BYTES).sum::<usize>()
-}
-
-fn replies(row: &Row, first: usize) -> Result<Option<Replies>, StoreError> {
-    let Some(count) = row.try_get(first)? else { return Ok(None) };
-    Ok(Some(Replies {
-        count: counter(count),
-        last_id: event_from(row.try_get(first + 1)?),
-        last_seq: Seq::new(counter(row.try_get(first + 2)?)),
-        last_sender_id: user_from(row.try_get(first + 3)?),
-        last_at_ms: row.try_get(first + 4)?,
-    }))
-}
-
-fn reactions(row: &Row, first: usize) -> Result<Vec<ReactionCount>, StoreError> {
-    let Some(emojis) = row.try_get::<_, Option<Vec<String>>>(first)? else { return Ok(Vec::new()) };
-    let counts: Vec<i64> = row.try_get(first + 1)?;
-    let mine: Vec<bool> = row.try_get(first + 2)?;
-    let count = |count: i64| u32::try_from(count).unwrap_or(u32::MAX);
-    let counted = emojis.into_iter().zip(counts).zip(mine);
-    Ok(counted.map(|((emoji, n), mine)| ReactionCount { emoji, count: count(n), mine }).collect())
 }
 
 pub(super) fn size(large: bool) -> GroupSize {

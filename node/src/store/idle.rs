@@ -53,7 +53,7 @@ impl Store {
     pub fn close_idle_connections(&self) {
         let lanes = std::mem::take(&mut *self.lane_clients.0.lock());
         lanes.iter().filter_map(Weak::upgrade).for_each(|client| client.store(None));
-        [&self.pool, &self.loads].into_iter().for_each(close_idle);
+        [&self.pool, &self.loads, &self.quick].into_iter().for_each(close_idle);
     }
 }
 

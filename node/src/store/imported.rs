@@ -54,12 +54,16 @@ const MEMBERSHIP_CHANGED: &str = "SELECT want.ord, e.created_at_ms \
          AND x.conversation_id = want.conversation AND x.user_id = want.user_id LIMIT 1) m \
      CROSS JOIN LATERAL (SELECT x.created_at_ms FROM event x WHERE x.slot = $1 \
          AND x.conversation_id = want.conversation AND x.seq = m.seq LIMIT 1) e";
-/// Uses the partition's index on (conversation_id, target_seq).
-const REACTION_CHANGED: &str = "SELECT want.ord, max(e.created_at_ms) \
-     FROM unnest($2::uuid[], $3::bigint[], $4::uuid[], $5::bytea[]) WITH ORDINALITY AS want (conversation, seq, user_id, body, ord) \
-     CROSS JOIN LATERAL (SELECT x.sender_id, x.body, x.created_at_ms FROM event x WHERE x.slot = $1 \
-         AND x.conversation_id = want.conversation AND x.target_seq = want.seq OFFSET 0) e \
-     WHERE e.sender_id = want.user_id AND e.body = want.body GROUP BY want.ord";
+/// Reads each message's reactions once, by the partition's index of targets. Bodies are compared from their third byte on and up to
+/// the length of the wanted one, because a vote's has further fields.
+const REACTION_CHANGED: &str = "WITH want AS (SELECT * FROM unnest($2::uuid[], $3::bigint[], $4::uuid[], $5::bytea[]) \
+                                 WITH ORDINALITY AS want (conversation, seq, user_id, body, ord)) \
+     SELECT w.ord, max(e.created_at_ms) FROM (SELECT conversation, seq, array_agg(user_id) AS users FROM want GROUP BY 1, 2) m \
+     CROSS JOIN LATERAL (SELECT x.sender_id, x.body, x.created_at_ms FROM event x WHERE x.slot = $1 AND x.conversation_id = m.conversation \
+         AND x.target_seq = m.seq AND target_role(x.kind, x.body) = 4 AND (x.sender_id = ANY (m.users)) IS true \
+         ORDER BY x.seq + 0 OFFSET 0) e \
+     JOIN want w ON (w.conversation, w.seq, w.user_id) = (m.conversation, m.seq, e.sender_id) \
+         AND substr(e.body, 3, length(w.body) - 2) = substr(w.body, 3) GROUP BY w.ord";
 /// Uses the partition's index on (conversation_id, seq).
 const NEWEST: &str = "SELECT want.ord, e.kind, e.temp_id FROM unnest($2::uuid[]) WITH ORDINALITY AS want (conversation, ord) \
      CROSS JOIN LATERAL (SELECT x.kind, x.temp_id FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation \

@@ -20,12 +20,13 @@ use super::{
 const REACTIONS: &str = concat!(
     "SELECT head.owner, e.seq IS NOT NULL, who.user_id, who.emojis FROM ",
     view!("$5"),
-    "LEFT JOIN (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms FROM event x \
+    "LEFT JOIN (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.poll_round FROM event x \
                 WHERE x.slot = $1 AND x.id = $8 OFFSET 0) e \
           ON e.conversation_id = $5 AND e.seq BETWEEN head.first_seq AND head.last_seq \
           AND (e.kind = 1 OR e.kind = 129 AND (e.sender_id = $6 OR $7 = 2)) \
      LEFT JOIN LATERAL (SELECT r.user_id, array_agg(r.emoji ORDER BY r.emoji) AS emojis FROM reaction r \
           WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq = e.seq AND e.deleted_at_ms IS NULL \
+            AND is_current(r.emoji, r.poll_round, e.poll_round) \
             AND r.user_id >= coalesce($9::uuid, '00000000-0000-0000-0000-000000000000') AND r.user_id IS DISTINCT FROM $9 \
           GROUP BY r.user_id HAVING $10::text IS NULL OR bool_or(replace(r.emoji, U&'\\FE0F', '') = replace($10, U&'\\FE0F', '')) \
           ORDER BY r.user_id LIMIT $11) who ON true \

@@ -6,6 +6,7 @@
 
 mod adopt;
 mod audit;
+mod backfill;
 mod bans;
 mod blockage;
 mod blocks;
@@ -50,6 +51,7 @@ mod profiles;
 mod push_attempts;
 mod record;
 mod reports;
+mod responses;
 mod retention;
 mod schedule;
 mod schema;
@@ -83,7 +85,7 @@ use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
 pub use adopt::{Holdings, StoredSlots};
-pub use bans::Bans;
+pub use backfill::BackfillItem;
 pub use blocks::{BlockKey, ServedPair, StoredBlock, WatchPair};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
@@ -110,7 +112,7 @@ pub use lane::{
     AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JOURNAL_ROW_MARKS,
     JobWebhooks, JournalStep, KeyWriteRefused, KeysKept, LaneConnection, LaneId, MemberPast, Milestones, NewEvent,
     NewReport, NoticeBatch, PastChange, Recovery, RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation,
-    WrittenExpiry, WrittenKind, WrittenMember, WrittenPast, WrittenReaction, WrittenStanding,
+    WrittenExpiry, WrittenKind, WrittenMember, WrittenPast, WrittenPoll, WrittenReaction, WrittenStanding,
 };
 pub use lists::HOT_LIST_STATEMENTS;
 pub use log::both;
@@ -127,6 +129,7 @@ pub use previews::{PreviewDetail, ServedSpan};
 pub use profiles::{NameFrom, StoredProfile};
 pub use push_attempts::{StoredAttempts, StoredShown};
 pub use reports::{Case, RemovalCursor};
+pub use responses::StoredReactions;
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use schema::Layout;
 pub use search::{IndexedText, Located, MessageQuery, Searchable};
@@ -151,6 +154,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const KEEPALIVE: Duration = Duration::from_secs(5);
 /// Connections for what lanes, inbox writers and fan-out read.
 const LOADS_POOL_SIZE: usize = 4;
+/// Connections for the look-ups that several conversations share, and the timeout that keeps one from holding up the others.
+pub const QUICK_POOL_SIZE: usize = 2;
+const QUICK_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long a read waits for a free connection of the pool.
 const POOL_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -192,6 +198,7 @@ pub struct Store {
     search_step: Arc<search_step::SearchStep>,
     /// Connections for the loads that precede writes, so that those never wait behind clients' reads.
     loads: Pool,
+    quick: Pool,
     /// `None` if the store has one host, or reads from standbys are off.
     standbys: Option<Arc<Standbys>>,
     meter: Arc<StoreMeter>,
@@ -223,14 +230,19 @@ impl Store {
             "-c statement_timeout={} -c jit=off -c client_min_messages=warning",
             STATEMENT_TIMEOUT.as_millis()
         ));
-        let mut options = format!(
-            "-c statement_timeout={} -c jit=off -c idle_in_transaction_session_timeout=2000",
-            STATEMENT_TIMEOUT.as_millis()
-        );
-        options.extend(PLANNING.iter().map(|(name, value)| format!(" -c {name}={value}")));
-        let mut reading = dsn.clone();
-        reading.own_options(&options).application_name(format!("{} read", writer_name(writer)));
+        let reading_within = |timeout: Duration| {
+            let mut options = format!(
+                "-c statement_timeout={} -c jit=off -c idle_in_transaction_session_timeout=2000",
+                timeout.as_millis()
+            );
+            options.extend(PLANNING.iter().map(|(name, value)| format!(" -c {name}={value}")));
+            let mut reading = dsn.clone();
+            reading.own_options(&options).application_name(format!("{} read", writer_name(writer)));
+            reading
+        };
+        let reading = reading_within(STATEMENT_TIMEOUT);
         let (pool, loads) = (make_pool(&reading, pool_size), make_pool(&reading, LOADS_POOL_SIZE));
+        let quick = make_pool(&reading_within(QUICK_TIMEOUT), QUICK_POOL_SIZE);
         let standbys = reading.standby().map(|dsn| Arc::new(Standbys::new(id, &dsn, pool_size)));
         let (turns, meter) = (Turns::new(pool_size), Arc::new(StoreMeter::new(id)));
         let search_turns = Turns::new(pool_size.div_ceil(2));
@@ -247,6 +259,7 @@ impl Store {
             is_guest: Arc::default(),
             search_step: Arc::new(search_step::SearchStep::new()),
             loads,
+            quick,
             standbys,
             meter,
             feed_ends: Arc::default(),
@@ -270,6 +283,12 @@ impl Store {
     #[must_use]
     pub fn without_standbys(self) -> Self {
         Self { standbys: None, ..self }
+    }
+
+    /// The same store, whose loads are [cancelled](StoreError::is_cancelled) unless they are quick.
+    #[must_use]
+    pub fn quick(&self) -> Self {
+        Self { loads: self.quick.clone(), ..self.clone() }
     }
 
     /// Takes new passwords, and returns whether there were any. Open connections stay.

@@ -33,7 +33,7 @@ const CONVERSATION: &str = concat!(
        nullif((SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), c.deleted_seq), \
        ",
     pair_blocks!(),
-    " OR c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
+    " OR (c.kind = 1) IS true AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
                               AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings, m.follows_until_ms IS NOT NULL AND m.left_seq IS NULL \
      FROM (VALUES (1)) one \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 \

@@ -45,7 +45,9 @@ macro_rules! conversations {
                       ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
                  CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
                       WHEN c.direct_hi = m.user_id THEN c.direct_lo END, \
-                 c.banned_at_ms[array_position(c.banned, $5)], (belongs_to(c.settings) = $5) IS true \
+                 coalesce(c.banned_at_ms[array_position(c.banned, $5)], \
+                          (SELECT b.at_ms FROM ban b WHERE b.slot = $1 AND b.conversation_id = c.id AND b.user_id = $5)), \
+                 (belongs_to(c.settings) = $5) IS true \
              FROM (VALUES (1)) one \
              LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.banned, c.banned_at_ms, c.settings FROM ",
             $candidates,

@@ -12,10 +12,11 @@ use uuid::Uuid;
 
 use super::{
     Store, StoreError, column, conversation_column, counter,
-    history::{first_seq, owned, owner, responses, shown, view},
+    history::{first_seq, owned, owner, view},
     look_up::{Column, column_of},
     meter::Query,
     record::{open, record_columns},
+    responses::{response_columns, responses, shown},
     user_column,
 };
 
@@ -46,9 +47,9 @@ pub(super) const PREVIEWS: &str = concat!(
     unread!(),
     " AND $11 AND (position(uuid_send($6) IN x.body) > 0 OR position('\\xa16cc3'::bytea IN x.body) > 0)), \
        (SELECT c.settings FROM conversation c WHERE c.slot = $1 AND c.id = want.id AND $11 AND span.last IS NOT NULL), ",
-    record_columns!(),
-    ", rx.emojis, rx.counts, rx.mine, th.* \
-     FROM unnest($5::uuid[], $8::bigint[], $9::bigint[]) WITH ORDINALITY AS want (id, read, last, ord) \
+    record_columns!(of_message),
+    response_columns!("want.id"),
+    " FROM unnest($5::uuid[], $8::bigint[], $9::bigint[]) WITH ORDINALITY AS want (id, read, last, ord) \
      CROSS JOIN LATERAL ",
     view!("want.id"),
     "LEFT JOIN LATERAL (SELECT greatest(head.first_seq - 1, want.read) AS read, \

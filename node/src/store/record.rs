@@ -11,11 +11,25 @@ use super::{
     StoreError, conversation_from, conversations::event_kind, counter, event_from, retention::timer_from, user_from,
 };
 
-/// The columns that [`record`] reads, of a row named `e`.
+/// The columns that [`record`] reads, of a row named `e` in slot `$1`. The edits and reactions of a deleted message have no
+/// content, also while they are still being emptied. `of_message` is for rows that are none of those.
 macro_rules! record_columns {
     () => {
-        "e.id, e.conversation_id, e.seq, e.message_no, e.kind, e.sender_id, e.created_at_ms, e.temp_id, e.body, \
-         e.target_seq, e.target_id, e.edited_at_ms, e.deleted_at_ms, e.timer_s, e.on_behalf, e.silent, e.keeps_unread"
+        record_columns!(
+            @body "CASE WHEN e.kind IN (2, 4, 130, 132) AND EXISTS (SELECT 1 FROM expiry pending WHERE pending.slot = $1 \
+                 AND pending.conversation_id = e.conversation_id AND pending.kind = 6 AND pending.seq = e.target_seq OFFSET 0) \
+             THEN '' ELSE e.body END AS body"
+        )
+    };
+    (of_message) => {
+        record_columns!(@body "e.body")
+    };
+    (@body $body:literal) => {
+        concat!(
+            "e.id, e.conversation_id, e.seq, e.message_no, e.kind, e.sender_id, e.created_at_ms, e.temp_id, ",
+            $body,
+            ", e.target_seq, e.target_id, e.edited_at_ms, e.deleted_at_ms, e.timer_s, e.on_behalf, e.silent, e.keeps_unread"
+        )
     };
 }
 pub(super) use record_columns;

@@ -2,9 +2,11 @@
 
 use tertulia_shard_map::{ConversationId, Epoch, ReportId, Slot, UserId};
 use tertulia_wire::{
-    Open,
+    Open, ReactionBody, ReactionChange,
     client::{ErrorCode, ReportReason},
+    cluster::AddedReaction,
     cluster::{ReportOrder, ReportsRead, WrittenPage, WrittenRead},
+    decode_reaction,
     reports::{
         Evidence, Removal, ReportKind, ReportOutcome, ReportRecord, ReportState, ReportSummary, Resolution,
         decode_evidence,
@@ -46,7 +48,8 @@ const LIST: &str = "SELECT * FROM list_reports($1, $2, $3, $4, $5, $6, $7)";
 const WRITTEN: &str = concat!(
     "SELECT ",
     owner!(),
-    ", e.id, e.temp_id, e.kind IN (1, 129) AND e.created_at_ms BETWEEN $8 AND $9 AND coalesce(e.deleted_at_ms >= $10, true) AS is_wanted \
+    ", e.id, e.temp_id, e.kind IN (1, 129) AND e.created_at_ms BETWEEN $8 AND $9 AND coalesce(e.deleted_at_ms >= $10, true) AS is_wanted, \
+       e.target_id, CASE WHEN e.kind = 4 AND e.created_at_ms BETWEEN $8 AND $9 THEN e.body END AS reaction \
      FROM (VALUES (1)) one LEFT JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.sender_id = $6 \
          AND x.temp_id > $7 ORDER BY x.temp_id LIMIT $11) e ON true ORDER BY e.temp_id"
 );
@@ -58,11 +61,11 @@ const NEXT_CONVERSATION: &str = concat!(
         ORDER BY i.conversation_id LIMIT 1)"
 );
 
-/// A row of `report`.
+/// A row of `report`. A removal that an admin has asked for is `by` them, and has their id as its `reason`.
 #[derive(Debug, Clone)]
 pub enum Case {
     Report(Box<ReportRecord>),
-    Removal(Removal, RemovalCursor),
+    Removal { removal: Removal, cursor: RemovalCursor, by: Option<UserId> },
 }
 
 /// The progress of a bulk removal of a user's messages.
@@ -122,14 +125,19 @@ impl Store {
             [&conversation, &user, &read.after, &read.since_ms, &read.until_ms, &deleted_from, &WRITTEN_PAGE];
         let rows = self.ask(Query::Reports, WRITTEN, &claim.and(&rest)).await?;
         owned(&rows)?;
-        let mut messages = Vec::new();
+        let (mut messages, mut reactions) = (Vec::new(), Vec::new());
         for row in &rows {
             if row.try_get::<_, Option<bool>>("is_wanted")? == Some(true) {
                 messages.push(event_from(row.try_get("id")?));
             }
+            let reaction = row.try_get::<_, Option<&[u8]>>("reaction")?.and_then(|body| decode_reaction(body).ok());
+            if let Some(ReactionBody { emoji, change: ReactionChange::Add }) = reaction {
+                let (event, message) = (event_from(row.try_get("id")?), event_from(row.try_get("target_id")?));
+                reactions.push(AddedReaction { event, message, emoji });
+            }
         }
         let next = rows.get(WRITTEN_PAGE as usize - 1).map(|last| last.try_get("temp_id")).transpose()?;
-        Ok(WrittenPage { messages, next })
+        Ok(WrittenPage { messages, next, reactions })
     }
 
     /// The user's conversation with the next higher id. Those that the user has left count too.
@@ -180,7 +188,10 @@ fn named<T: Copy>(
 pub(super) fn case(row: &Row) -> Result<Case, StoreError> {
     if row.try_get::<_, &str>("kind")? == REMOVAL {
         let conversation = id(row, "at_conversation", conversation_from)?;
-        return Ok(Case::Removal(removal(row)?, RemovalCursor { conversation, after: row.try_get("at_temp_id")? }));
+        let cursor = RemovalCursor { conversation, after: row.try_get("at_temp_id")? };
+        let by = row.try_get::<_, Option<&str>>("reason")?.map(Uuid::parse_str).transpose();
+        let by = by.map_err(|_| StoreError::Unreadable("a removal's admin"))?.map(user_from);
+        return Ok(Case::Removal { removal: removal(row)?, cursor, by });
     }
     let evidence = |messages: Vec<&[u8]>| -> Result<Evidence, StoreError> {
         let unreadable = |_| StoreError::Unreadable("evidence");

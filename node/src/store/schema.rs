@@ -40,6 +40,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V30__backup_time"
     "V31__fewer_plans"
     "V32__marks_need_a_device"
+    "V33__counts"
 );
 
 macro_rules! functions {
@@ -54,7 +55,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
-    "bans" "directory" "journal" "followers" "access"
+    "bans" "directory" "journal" "followers" "responses" "backfill" "access"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -233,6 +234,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (32, "75a00f44e31bfa20"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (33, "2584aaa5e379a2bd"), "the hash may change only with the number");
     }
 }

@@ -48,7 +48,7 @@ const INDEX: &str = "INSERT INTO search_message (conversation_id, seq, id, folde
      ON CONFLICT (conversation_id, seq) DO UPDATE SET id = excluded.id, folded = excluded.folded, terms = excluded.terms";
 const MESSAGES: &str = concat!(
     "SELECT score, ",
-    record_columns!(),
+    record_columns!(of_message),
     " FROM (SELECT score, (found_event).* FROM search_messages($1, $2, $3, $4, $5::text::tsquery, $6, $7, $8, $9, $10)) e"
 );
 const NAMES_ARE_INDEXED: &str = "SELECT NOT EXISTS (SELECT 1 FROM search_slots_due($1))";

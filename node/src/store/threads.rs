@@ -10,56 +10,63 @@ use tertulia_wire::{
 
 use super::{
     MemberKey, Store, StoreError, column, counter, event_column,
-    history::{
-        READER_VIEW_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, responses, shown, view, view_of,
-    },
+    history::{READER_VIEW_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, view, view_of},
     meter::Query,
     record::record_columns,
+    responses::{response_columns, responses, shown},
 };
 
-/// Message `$10` by the partition's index on (id), its replies by the partition's index on (conversation_id,
-/// target_seq). `OFFSET 0` keeps Postgres from walking the log. If retention has deleted the message's row, its `seq`
-/// is at most `removed_seq`. Shadowed messages are for their sender and the app.
+/// Message `$10` by the partition's index on (id), and a page of its replies by the index of targets. If retention has deleted
+/// the message's row, its `seq` is at most `removed_seq`. Shadowed messages are for their sender and the app.
 macro_rules! thread {
-    () => {
-        "(SELECT * FROM (SELECT * FROM event f WHERE f.slot = $1 AND f.id = $10 \
-              UNION ALL SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_id = $10 \
-                  AND y.target_seq = (SELECT f.seq FROM event f WHERE f.slot = $1 AND f.id = $10) \
+    ($range:literal) => {
+        concat!(
+            "(SELECT * FROM (SELECT * FROM event f WHERE f.slot = $1 AND f.id = $10 \
+              UNION ALL (SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND target_role(y.kind, y.body) = 1 \
+                  AND y.target_seq = (SELECT f.seq FROM event f WHERE f.slot = $1 AND f.id = $10 AND (f.conversation_id = $5) IS true) \
+                  AND (y.kind = 1 OR y.sender_id = $6 OR $7 = 2) AND y.seq + 0 BETWEEN head.first_seq AND head.last_seq AND ",
+            $range,
+            " LIMIT $9) \
               UNION ALL SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_id = $10 \
                   AND y.target_seq BETWEEN 1 AND (SELECT c.removed_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5) OFFSET 0) t \
           WHERE t.kind = 1 OR t.kind = 129 AND (t.sender_id = $6 OR $7 = 2))"
+        )
     };
 }
-const THREAD_AFTER: &str = history!(thread!(), "e.seq > $8 ORDER BY e.seq");
-const THREAD_BEFORE: &str = history!(thread!(), "e.seq < $8 ORDER BY e.seq DESC");
+const THREAD_AFTER: &str = history!(thread!("y.seq + 0 > $8 ORDER BY y.seq + 0"), "e.seq > $8 ORDER BY e.seq");
+const THREAD_BEFORE: &str =
+    history!(thread!("y.seq + 0 < $8 ORDER BY y.seq + 0 DESC"), "e.seq < $8 ORDER BY e.seq DESC");
 
 /// The newest `$11` events and the first messages by the partition's index on (conversation_id, seq), replies by its
-/// (conversation_id, target_seq). `$8` and `$9` are the reader's read marks per thread, and `$10` is the default. A
+/// index of targets. `$8` and `$9` are the reader's read marks per thread, and `$10` is the default. A
 /// deleted message without a sender stands in for a first message that the reader may not read. An imported reply
 /// counts as read by the conversation's read mark, because an import has no marks for threads. `$13` is that mark if
 /// `member` lacks it.
 const THREADS: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
-    record_columns!(),
-    ", rx.emojis, rx.counts, rx.mine, th.*, \
-       (SELECT count(*) FROM unnest(e.of_others) AS reply \
+    record_columns!(of_message),
+    response_columns!("$5"),
+    ", (SELECT count(*) FROM unnest(e.of_others) AS reply \
         WHERE reply > greatest(e.read, ($9::bigint[])[array_position($8::bigint[], e.seq)], $10)) AS unread FROM ",
     view!("$5"),
     "LEFT JOIN LATERAL (SELECT f.*, lately.newest, replies.* \
          FROM (SELECT x.target_seq, x.target_id, max(x.seq) AS newest FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 \
                    AND x.seq > greatest(head.last_seq - $11, head.first_seq - 1) AND x.kind = 1 AND x.target_id IS NOT NULL GROUP BY 1, 2) lately \
          CROSS JOIN LATERAL (SELECT ",
-    record_columns!(),
-    " FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = lately.target_seq AND lately.target_seq >= head.first_seq \
+    record_columns!(of_message),
+    ", e.reply_count, e.reaction_emojis, e.reaction_counts, e.voter_count, e.poll_closed, e.poll_round \
+             FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = lately.target_seq AND lately.target_seq >= head.first_seq \
              UNION ALL SELECT lately.target_id, $5, lately.target_seq, 0, 1::smallint, '00000000-0000-0000-0000-000000000000', \
-                 committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false, false \
+                 committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false, false, \
+                 NULL, NULL, NULL, NULL, NULL, NULL \
              WHERE lately.target_seq < head.first_seq LIMIT 1) f \
          CROSS JOIN LATERAL (SELECT array_agg(y.seq) FILTER (WHERE y.sender_id <> $6 AND NOT y.silent AND NOT (ascii(y.temp_id) = 1 AND y.seq <= \
                                         (SELECT greatest(m.read_seq, $13) FROM member m WHERE m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6))) AS of_others, \
                                     bool_or(y.sender_id = $6) AS has_own, \
-                                    max(y.seq) FILTER (WHERE y.sender_id = $6 AND NOT y.on_behalf AND NOT y.keeps_unread) AS read FROM event y \
-                             WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = 1 \
-                               AND y.seq + 0 >= head.first_seq) replies \
+                                    max(y.seq) FILTER (WHERE y.sender_id = $6 AND NOT y.on_behalf AND NOT y.keeps_unread) AS read FROM ( \
+                             SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = 1 \
+                               AND target_role(y.kind, y.body) = 1 \
+                               AND y.seq + 0 >= head.first_seq ORDER BY y.seq + 0) y) replies \
          WHERE f.sender_id = $6 OR replies.has_own ORDER BY lately.newest DESC LIMIT $12) e ON true ",
     responses!("$5"),
     " ORDER BY e.newest DESC"

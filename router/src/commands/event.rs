@@ -1,6 +1,8 @@
 //! Commands that must stay in order within a conversation: those that create an event, blocks (which decide whether an
 //! event is allowed), and a user's own state such as drafts (where the last write wins). All are idempotent.
 
+use std::mem;
+
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::Teams;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id, own_group_id};
@@ -13,7 +15,7 @@ use tertulia_wire::{
         RoleChange, SendMessage, SendTarget, UpdateConversation, ValidSend, answer_temp_id,
     },
     cluster::{
-        APP_RULES, Action, Answer, AnswerResponse, Append, Appended, Authority, Block, BlockChange, Call, Keep,
+        APP_RULES, Action, Answer, AnswerResponse, Append, Appended, Authority, Block, BlockChange, COUNTS, Call, Keep,
         OPEN_FIELDS, Terms,
     },
     decode_message, encode_message,
@@ -278,7 +280,11 @@ pub(super) fn delete(caller: &Caller, command: DeleteMessage) -> Result<Planned,
 pub(super) fn react(caller: &Caller, command: ReactToMessage) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = Action::React { message: command.message_id, emoji: command.emoji, change: command.change };
-    Ok(event(caller, command.conversation_id, command.temp_id, action))
+    let mut append = append(caller, command.conversation_id, command.temp_id, action);
+    if let Some(user) = command.user_id.filter(|user| *user != caller.user) {
+        append.terms = Open::new(Terms { level: COUNTS, reaction_of: Some(user), ..Terms::default() });
+    }
+    Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
 /// With teams, gives a user's new group [an id](own_group_id) that no outsider can probe, unless it has one.
@@ -321,9 +327,14 @@ pub(super) fn remove(caller: &Caller, command: MembersChange) -> Result<Planned,
     Ok(event(caller, command.conversation_id, command.temp_id, Action::Remove { users: command.user_ids }))
 }
 
-pub(super) fn ban(caller: &Caller, command: MembersChange) -> Result<Planned, ErrorReply> {
+pub(super) fn ban(caller: &Caller, mut command: MembersChange) -> Result<Planned, ErrorReply> {
+    let removes_messages = command.user_ids.len() == 1 && mem::take(&mut command.remove_messages);
     command.validate()?;
-    Ok(event(caller, command.conversation_id, command.temp_id, Action::Ban { users: command.user_ids }))
+    let mut append = append(caller, command.conversation_id, command.temp_id, Action::Ban { users: command.user_ids });
+    if removes_messages {
+        append.terms = Open::new(Terms { level: COUNTS, removes_messages, ..Terms::default() });
+    }
+    Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
 pub(super) fn unban(caller: &Caller, command: MembersChange) -> Result<Planned, ErrorReply> {

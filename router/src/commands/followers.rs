@@ -53,7 +53,7 @@ impl Steps<'_> {
         if !self.may_be_room(room).await {
             return Ok(found);
         }
-        match self.ask(key, rooms::Rules { room }).await {
+        match self.rules_for(room, Vec::new()).await {
             Ok(rules) if rules.settings.value().audience > RoomAudience::Granted => {}
             Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => return Ok(found),
             Err(failure) => return Err(failure),

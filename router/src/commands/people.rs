@@ -3,8 +3,8 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::cluster::{
-    APP_OWNERSHIP, Action, Append, Appended, Authority, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal,
-    TEAMS, call,
+    APP_OWNERSHIP, Action, Append, Appended, Authority, BANS, FORMER_IDS_MAX, FollowAction, MembersRead, Person, ROOMS,
+    Reader, Refusal, Remove, TEAMS, call, server_temp_id,
 };
 
 use super::{Failure, steps::Steps};
@@ -26,9 +26,33 @@ impl Steps<'_> {
                 self.resolve_for_older_nodes(&mut append).await?;
             }
         }
-        match self.ask(Key::Conversation(append.conversation), append.clone()).await {
+        let removal = removal_after(&append);
+        let answer = match self.ask(Key::Conversation(append.conversation), append.clone()).await {
+            Err(Failure::Refused(Refusal::NotAllowed(why))) if append.action == Action::Leave => {
+                Err(Failure::Refused(self.stop_following(&append).await?.unwrap_or(Refusal::NotAllowed(why))))
+            }
             Err(Failure::Refused(Refusal::NeedsPeople)) => self.append_with_people(append).await,
             answer => answer,
+        };
+        // Only an admin learns that the user is banned already.
+        if let (Some(removal), Ok(_) | Err(Failure::Refused(Refusal::NoChange(_)))) = (removal, &answer) {
+            self.ask(Key::User(removal.user), removal).await?;
+        }
+        answer
+    }
+
+    /// Clients of 0.4 know no other way out of a room than to leave it. A follower's leaving has no event to acknowledge, and they
+    /// take `no_change` as success.
+    async fn stop_following(&self, leave: &Append) -> Result<Option<Refusal>, Failure> {
+        if self.routes.level() < ROOMS {
+            return Ok(None);
+        }
+        match self.change_followers(leave.conversation, FollowAction::Stop, &[leave.sender]).await {
+            Ok(left_out) if !left_out.is_empty() => {
+                Ok(Some(Refusal::NoChange("you no longer follow this room".into())))
+            }
+            Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => Ok(None),
+            Err(failure) => Err(failure),
         }
     }
 
@@ -109,4 +133,11 @@ impl Steps<'_> {
         }
         Ok(people)
     }
+}
+
+/// The removal that a ban asks for. A retry of the ban has the same.
+fn removal_after(ban: &Append) -> Option<Remove> {
+    let user = *ban.action.users().first().filter(|_| ban.terms.get().is_some_and(|terms| terms.removes_messages))?;
+    let temp_id = server_temp_id(format_args!("{}:{:x}:{}", ban.conversation, ban.sender.to_u128(), ban.temp_id));
+    Some(Remove { user, temp_id, conversation: Some(ban.conversation), since_ms: 0, by: Some(ban.sender) })
 }

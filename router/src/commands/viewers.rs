@@ -2,8 +2,8 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
-use tertulia_shard_map::ConversationId;
-use tertulia_wire::cluster::{Answer, Call, ROOMS, Reader, Refusal, ThreadRead, call};
+use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_wire::cluster::{Answer, COUNTS, Call, ROOMS, Reader, Refusal, RoomRules, ThreadRead, call};
 
 use super::{Failure, Steps};
 
@@ -26,8 +26,16 @@ impl Steps<'_> {
     /// The reader as a viewer. Fails as `NotFound` unless the conversation is a room that admits them.
     pub(super) async fn viewer(&self, room: ConversationId, reader: Reader) -> Result<Reader, Failure> {
         let user = reader.user().filter(|_| !room.is_direct() && self.routes.level() >= ROOMS).ok_or(NOT_FOUND)?;
-        let rules = self.ask(Key::Conversation(room), call::rooms::Rules { room }).await?;
-        let profile = self.routes.profile(user, self.deadline, self.trace).await?.ok_or(NOT_FOUND)?;
-        if rules.admit(&profile.person(user, room), unix_ms()) { Ok(Reader::Viewer(user)) } else { Err(NOT_FOUND) }
+        let person = self.routes.profile(user, self.deadline, self.trace).await?.ok_or(NOT_FOUND)?.person(user, room);
+        let rules = self.rules_for(room, person.ids().copied().collect()).await?;
+        if rules.admit(&person, unix_ms()) { Ok(Reader::Viewer(user)) } else { Err(NOT_FOUND) }
+    }
+
+    /// A room's rules. Of its bans, they have at least those of these ids.
+    pub async fn rules_for(&self, room: ConversationId, ids: Vec<UserId>) -> Result<RoomRules, Failure> {
+        match self.routes.level() >= COUNTS {
+            true => self.ask(Key::Conversation(room), call::rooms::RulesFor { room, ids }).await,
+            false => self.ask(Key::Conversation(room), call::rooms::Rules { room }).await,
+        }
     }
 }

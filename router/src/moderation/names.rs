@@ -32,6 +32,9 @@ pub struct Names<'a> {
     picture_url: Option<&'a String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     custom: Option<&'a Custom>,
+    /// Only the lists check these, as they do reactions.
+    #[serde(skip)]
+    reaction_list: &'a [String],
 }
 
 impl<'a> Names<'a> {
@@ -44,6 +47,7 @@ impl<'a> Names<'a> {
             conversation_id: None,
             description: None,
             picture_url: None,
+            reaction_list: &[],
         }
     }
 
@@ -60,6 +64,7 @@ impl<'a> Names<'a> {
             description: settings.and_then(|it| it.description.as_ref()),
             picture_url: settings.and_then(|it| it.picture_url.as_ref()),
             custom: settings.and_then(|it| it.custom.as_ref()),
+            reaction_list: settings.and_then(|it| it.reaction_list.as_deref()).unwrap_or_default(),
             avatar_url: None,
         }
     }
@@ -91,7 +96,7 @@ impl Screen<'_> {
 
     pub(super) fn examine_names(&self, names: &Names<'_>) -> Option<Stop> {
         let picture = self.moderation.pictures().check(names.avatar_url.or(names.picture_url));
-        let texts = names.name.into_iter().chain(names.description);
+        let texts = names.name.into_iter().chain(names.description).chain(names.reaction_list);
         picture.err().map(Stop::Forbidden).or_else(|| refuse_any(&self.moderation.0.rules.get(), texts))
     }
 }

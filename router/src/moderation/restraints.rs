@@ -55,11 +55,15 @@ impl Restraints {
         self.0.as_ref().is_some_and(|it| !it.sanctions.is_empty())
     }
 
-    /// The accounts that were merged into the user's, if the action may be about a message or a ban of theirs.
+    /// The accounts that were merged into the user's, if the action may be about a message, a vote or a ban of theirs.
     pub(super) fn former_ids(&self, action: &Action) -> &[UserId] {
         match (action, &self.0) {
             (
-                Action::Edit { .. } | Action::Delete { .. } | Action::Join { .. } | Action::Respond { .. },
+                Action::Edit { .. }
+                | Action::Delete { .. }
+                | Action::React { .. }
+                | Action::Join { .. }
+                | Action::Respond { .. },
                 Some(read),
             ) => &read.former_ids,
             _ => &[],

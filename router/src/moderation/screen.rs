@@ -126,6 +126,7 @@ impl Screen<'_> {
         let new_until_ms = self.restraints.new_until_ms(rules.new_users.period_ms, self.now_ms);
         let writing = self.restraints.writing(append.conversation, self.now_ms);
         finding.is_shadowed = writing == Writing::Shadowed;
+        let is_about_others = append.terms.get().is_some_and(|terms| terms.reaction_of.is_some());
         match (&append.action, writing) {
             // Even a sanctioned user may join, leave, and delete their own messages and reactions.
             (Action::Join { .. }, _) if !finding.former_ids.is_empty() => finding.is_shadowed = false,
@@ -134,13 +135,14 @@ impl Screen<'_> {
             // The owner does not hide a shadowed deletion. The flag only restricts an admin to deleting their own
             // messages.
             (Action::Delete { .. }, _) => finding.is_shadowed = true,
-            (Action::React { change: ReactionChange::Remove, .. }, _) => {}
+            (Action::React { change: ReactionChange::Remove, .. }, _) if !is_about_others => {}
             (_, Writing::Barred(sanction)) => finding.stop = Some(Stop::Barred(sanction.error())),
             (Action::Message { body } | Action::Edit { body, .. }, _) => {
                 finding.is_new_user = new_until_ms.is_some();
                 // Decoding cannot fail, because the router has just encoded the body.
                 finding.read(&rules, decode_message(body).unwrap_or_default(), new_until_ms);
             }
+            (Action::React { change: ReactionChange::Remove, .. }, _) => {}
             (Action::React { emoji, .. }, _) => finding.stop = refuse_any(&rules, [emoji]),
             // A change of a group is the same for all members, so it cannot be hidden.
             (_, Writing::Shadowed) => finding.stop = Some(shadowed()),

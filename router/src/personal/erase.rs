@@ -15,7 +15,8 @@ use tertulia_wire::{
     client::KeptChange,
     cluster::{
         Action, Append, Authority, Block, BlockChange, ErasedRows, FollowAction, HistoryRange, HistoryRead,
-        Involvement, Keep, ListedErasure, PersonalJobKind, Reader, Refusal, call, removed, server_temp_id,
+        Involvement, Keep, ListedErasure, PersonalJobKind, Reader, Refusal, Terms, Withdrawal, call, removed,
+        server_temp_id,
     },
     decode_message, decode_reaction,
 };
@@ -316,14 +317,19 @@ fn undo_command(event: &EventRecord) -> Option<(&'static str, Append)> {
         EventKind::Message if !event.body.is_empty() => {
             Some((removed::MESSAGES, as_app(event.conversation, APP, temp_id, Action::Delete { message: event.id })))
         }
-        EventKind::Reaction => {
-            let ReactionBody { emoji, change } = decode_reaction(&event.body).ok()?;
-            let action = Action::React { message: event.target?.id, emoji, change: ReactionChange::Remove };
-            let append = as_app(event.conversation, event.sender, temp_id, action);
-            (change == ReactionChange::Add).then_some((removed::REACTIONS, append))
-        }
+        EventKind::Reaction => Some((removed::REACTIONS, withdrawal(event, temp_id, Withdrawal::Erasure)?)),
         _ => None,
     }
+}
+
+/// The command that removes the reaction which this event has added.
+pub(super) fn withdrawal(event: &EventRecord, temp_id: String, why: Withdrawal) -> Option<Append> {
+    let ReactionBody { emoji, change } =
+        decode_reaction(&event.body).ok().filter(|_| event.kind == EventKind::Reaction)?;
+    let action = Action::React { message: event.target?.id, emoji, change: ReactionChange::Remove };
+    let terms = Open::new(Terms { withdrawal: Some(why), ..Terms::default() });
+    (change == ReactionChange::Add)
+        .then(|| Append { terms, ..as_app(event.conversation, event.sender, temp_id, action) })
 }
 
 pub(super) fn as_app(conversation: ConversationId, sender: UserId, temp_id: String, action: Action) -> Append {

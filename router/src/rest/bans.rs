@@ -87,7 +87,9 @@ pub async fn ban_users_as_app(
     Query(BanParams { as_user, locked }): Query<BanParams>,
     Body(body): Body<MemberIds>,
 ) -> Result<Json<Ack>, Problem> {
-    let command = Command::Ban(body.change(path.conversation_id));
+    let change = body.change(path.conversation_id);
+    app.allow(Resource::Moderation, &[("remove_messages", change.remove_messages)])?;
+    let command = Command::Ban(change);
     if !locked {
         return app.command(as_user, command).await.map(Json);
     }

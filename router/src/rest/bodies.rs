@@ -53,12 +53,14 @@ pub struct NewReaction {
     temp_id: String,
     #[schema(schema_with = schemas::emoji)]
     emoji: String,
-    /// `add` (the default), or `remove` to remove the user's own reaction.
+    /// `add` (the default), or `remove`.
     #[serde(default = "add")]
     #[schema(nullable)]
     change: ReactionChange,
     /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
     seen_seq: Option<Seq>,
+    /// Whose reaction to remove, if it is another user's. Only for admins and the back end.
+    user_id: Option<UserId>,
 }
 
 const fn add() -> ReactionChange {
@@ -115,6 +117,9 @@ pub struct MemberIds {
     user_ids: Vec<UserId>,
     /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
     seen_seq: Option<Seq>,
+    /// Only for a ban of one user: also deletes their messages and reactions in this group, in the background.
+    #[serde(default)]
+    remove_messages: bool,
 }
 
 /// The new role of a member.
@@ -174,8 +179,8 @@ impl ConversationUpdate {
 
 impl NewReaction {
     pub fn to(self, conversation_id: ConversationId, message_id: EventId) -> Command {
-        let Self { temp_id, emoji, change, seen_seq } = self;
-        Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change, seen_seq })
+        let Self { temp_id, emoji, change, seen_seq, user_id } = self;
+        Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change, seen_seq, user_id })
     }
 }
 
@@ -207,7 +212,8 @@ impl MemberIds {
     }
 
     pub fn change(self, conversation_id: ConversationId) -> MembersChange {
-        MembersChange { conversation_id, temp_id: self.temp_id, user_ids: self.user_ids, seen_seq: self.seen_seq }
+        let Self { temp_id, user_ids, seen_seq, remove_messages } = self;
+        MembersChange { conversation_id, temp_id, user_ids, seen_seq, remove_messages }
     }
 }
 

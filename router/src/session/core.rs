@@ -348,7 +348,7 @@ impl Core {
                     self.answer(id, kind, Reply::Error(error), effects);
                 }
             }
-            (_, Command::WatchRoom(it)) => self.watch_room(id, kind, it.conversation_id, now, effects),
+            (_, Command::WatchRoom(it)) => self.watch_room(id, kind, &it, now, effects),
             (_, Command::UnwatchRoom(it)) => {
                 self.seats.retain(|seat| seat.room != it.conversation_id);
                 self.answer(id, kind, Reply::Ok, effects);

@@ -5,6 +5,7 @@ use std::{
     io::{BufRead, BufReader, Write as _},
     net::SocketAddr,
     process::{Child, ChildStdin, ChildStdout, Command, Stdio},
+    time::Duration,
 };
 
 use anyhow::{Context as _, ensure};
@@ -35,6 +36,11 @@ pub enum Order {
         after_us: u64,
     },
     CountCurrent,
+    /// The viewers who are users vote in the room's poll.
+    Vote {
+        within: Duration,
+    },
+    CountResults,
 }
 
 /// What the sessions have seen since they were opened.

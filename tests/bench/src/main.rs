@@ -180,6 +180,10 @@ fn run(options: &Options) -> anyhow::Result<Verdict> {
             let report = runtime.block_on(tasks.run_until(audience::run(options, visitors)))?;
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())
         }
+        _ if let Some(reactions) = options.audience.reactions => {
+            let report = runtime.block_on(audience::reactions::run(options, reactions))?;
+            (serde_json::to_value(&report)?, report.to_string(), Verdict::Kept)
+        }
         (.., Some(viewers)) => {
             let report = runtime.block_on(tasks.run_until(room::run(options, viewers)))?;
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())

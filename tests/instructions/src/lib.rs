@@ -144,10 +144,10 @@ fn decide_batch(times: u32) {
             })
             .collect();
         let commands: Vec<(Slot, &Request)> = requests.iter().map(|(slot, request)| (*slot, request)).collect();
-        log.missing(commands.iter().copied());
-        log.wanted(commands.iter().copied());
+        let (mut details, mut lookups) = (Details::default(), Vec::new());
+        commands.iter().for_each(|(slot, request)| log.want(*slot, request, &details, &mut lookups));
         let moment = Moment { now_ms: 1_800_000_000_000, entropy: &mut entropy };
-        let (_, draft) = log.assign(&commands, &mut Details::default(), moment);
+        let (_, draft) = log.assign(&commands, &mut details, moment);
         assert_eq!(draft.batch.events.len(), requests.len());
         log.confirm(&draft.batch);
     }

@@ -5,12 +5,15 @@
 //! stores and sends to its `observers`. Between steps it meets `disturbances`. Seeds have users of their own, so many share one `stage`
 //! with its `clock`, and one `round_trip` through export and import.
 //!
+//! Each reaction there is a text of its own. So [`counts`] has a smaller model, in which users share reactions and vote.
+//!
 //! To add a feature, give it an `Action` or a `Query` and follow the compiler. Then add its row to `operations`, and its weight to
 //! the `generator`. The model states what the manual says, and never what the code happens to do.
 
 mod canary;
 mod census;
 mod clock;
+pub mod counts;
 mod disturbances;
 mod driver;
 mod facts;

@@ -60,7 +60,7 @@ pub struct Stage {
     worlds: Cell<World>,
 }
 
-fn small() -> Builder {
+pub fn small() -> Builder {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(SLOTS).patient().without_pings().with_clock();
     builder.set("auth.api_keys.test", API_KEY_HASH).set("node.fanout_limit", FANOUT_LIMIT).set("log.level", "warn")
 }

@@ -1,6 +1,6 @@
 //! Random steps on a real cluster, compared with the model. `tests/model/README.md` lists the variables that steer a run.
 
-use tertulia_test_model::{count_in_rooms, run};
+use tertulia_test_model::{count_in_rooms, counts, run};
 
 #[tokio::test]
 async fn a_few_seeds_agree_with_the_model() {
@@ -11,6 +11,16 @@ async fn a_few_seeds_agree_with_the_model() {
 async fn two_hundred_seeds_agree_with_the_model_and_use_every_operation() {
     let unused = run(0..200).await;
     assert!(unused.is_empty(), "these never succeeded: {unused:#?}");
+}
+
+#[tokio::test]
+async fn counts_and_polls_agree_with_the_model_on_every_screen() {
+    counts::run(0..2).await;
+}
+
+#[tokio::test]
+async fn forty_seeds_of_counts_and_polls_agree_with_the_model() {
+    counts::run(2..42).await;
 }
 
 #[test]

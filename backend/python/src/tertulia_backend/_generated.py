@@ -2,6 +2,9 @@
 
 from typing import Any, Literal, TypeAlias, TypedDict
 
+AllowedReactions: TypeAlias = Literal["any", "emoji", "listed"]
+"""The reactions that users may add. Votes in polls are always allowed."""
+
 
 class _AnswerDelta(TypedDict):
     question_id: str
@@ -345,6 +348,16 @@ class Pin(TypedDict):
     message_seq: int
 
 
+class PollState(TypedDict):
+    """The state of a poll whose votes the server counts. An option's votes are the count of its reaction."""
+
+    voters: int
+    """How many users have a vote."""
+    closed: bool
+    was_reset: bool
+    """Whether an edit has voided votes."""
+
+
 class _Profile(TypedDict):
     user_id: str
 
@@ -626,7 +639,7 @@ class ConversationSettings(_ConversationSettings, total=False):
     audience_may: AudienceRight
     """What the audience may do. Only the back end sets it."""
     audience_rate: int
-    """The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it."""
+    """The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it."""
     visitors: bool
     """Whether a room admits people without an account, by a token that names it. Only the back end sets it."""
     writers_follow: bool
@@ -635,6 +648,10 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it."""
     belongs_to: str
     """The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it."""
+    reactions: AllowedReactions
+    """The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone."""
+    reaction_list: list[str]
+    """Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off."""
 
 
 class _Device(TypedDict):
@@ -917,6 +934,10 @@ class Event(_Event, total=False):
     """For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it."""
     keeps_unread: bool
     """Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`."""
+    poll: PollState
+    """For a vote or a poll's close: the poll's state after it. In `history` also on a poll, from its first vote on."""
+    count: int
+    """With `poll`, for a reaction: the count of its emoji after it."""
 
 
 class HistoryPage(TypedDict):

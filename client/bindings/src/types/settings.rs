@@ -147,6 +147,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             writers_follow: _,
             mentioned_follow: _,
             belongs_to: _,
+            reactions: _,
+            reaction_list: _,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -272,6 +274,8 @@ impl ConversationChange {
             writers_follow: None,
             mentioned_follow: None,
             belongs_to: None,
+            reactions: None,
+            reaction_list: None,
             r#type: None,
             closed: None,
             closed_reason: None,

@@ -89,6 +89,10 @@ pub struct MembersChange {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
+    /// Only for a ban of one user: also deletes their messages and reactions in this group, in the background.
+    #[cfg(feature = "v0_6")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub remove_messages: bool,
 }
 
 impl MembersChange {
@@ -99,6 +103,8 @@ impl MembersChange {
             user_ids,
             #[cfg(feature = "v0_5")]
             seen_seq: None,
+            #[cfg(feature = "v0_6")]
+            remove_messages: false,
         }
     }
 }

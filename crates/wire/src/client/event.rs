@@ -77,6 +77,10 @@ content_fields!(payload! {
         deleted: bool,
         /// Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`.
         keeps_unread: bool = in "v0_5",
+        /// For a vote or a poll's close: the poll's state after it. In `history` also on a poll, from its first vote on.
+        poll: Option<crate::poll::PollState> = in "v0_6",
+        /// With `poll`, for a reaction: the count of its emoji after it.
+        count: Option<u32> = in "v0_6",
     }
 });
 
@@ -167,6 +171,10 @@ impl Event {
             event.edited_at_ms = since.edited_at_ms;
             event.deleted_at_ms = since.deleted_at_ms;
             event.replies = since.replies.map(Box::new);
+            #[cfg(feature = "v0_6")]
+            {
+                event.poll = since.poll;
+            }
             let reactions = since.reactions.iter();
             event.reactions =
                 reactions.map(|r| Reactions { emoji: r.emoji.clone(), count: r.count, mine: r.mine }).collect();
@@ -181,6 +189,10 @@ impl Event {
             EventKind::Reaction => {
                 let reaction = decode_reaction(&record.body)?;
                 (event.emoji, event.change) = (Some(reaction.emoji), Some(reaction.change));
+                #[cfg(feature = "v0_6")]
+                if let Some(tally) = crate::poll::Tally::of(&record.body) {
+                    (event.poll, event.count) = (Some(tally.poll), Some(tally.count));
+                }
             }
             EventKind::Created
             | EventKind::Renamed

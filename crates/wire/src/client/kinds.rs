@@ -279,7 +279,7 @@ commands! {
         /// → `streams`
         Streams(ConversationQuery) = "stream:list",
         /// → `ok`
-        WatchRoom(ConversationQuery) = "room:watch" in "v0_5",
+        WatchRoom(RoomQuery) = "room:watch" in "v0_5",
         /// → `ok`
         UnwatchRoom(ConversationQuery) = "room:unwatch" in "v0_5",
         /// → `ok`

@@ -138,7 +138,7 @@ impl DeleteMessage {
     }
 }
 
-/// `dm:react`: adds a reaction to a message, or removes the user's own.
+/// `dm:react`: adds a reaction to a message, or removes one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -156,6 +156,11 @@ pub struct ReactToMessage {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
+    /// Whose reaction to remove, if it is another user's. Only for admins. The event is in that user's name, and has another
+    /// `temp_id`.
+    #[cfg(feature = "v0_6")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_id: Option<UserId>,
 }
 
 impl ReactToMessage {
@@ -174,6 +179,8 @@ impl ReactToMessage {
             change,
             #[cfg(feature = "v0_5")]
             seen_seq: None,
+            #[cfg(feature = "v0_6")]
+            user_id: None,
         }
     }
 }

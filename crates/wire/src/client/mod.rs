@@ -77,6 +77,8 @@ pub use crate::{
     },
     errors::*,
     event::Replies,
+    poll::PollState,
+    reactions::AllowedReactions,
     role::RoleName,
     settings::*,
     timer::{Timer, TimerStart},

@@ -1,9 +1,33 @@
 //! What a session gets while it watches a room.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_shard_map::{ConversationId, EventId, Seq};
 
 use super::{ConversationSettings, Event, Profile, Signal, StreamDelta};
+use crate::poll::PollState;
+
+/// `room:watch`: watches a room.
+#[cfg(feature = "v0_6")]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct RoomQuery {
+    pub conversation_id: ConversationId,
+    /// Get `totals` in place of other users' votes, and `own_votes` after each page. Without it, a burst of votes brings a new page.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub totals: bool,
+}
+
+#[cfg(not(feature = "v0_6"))]
+pub use super::ConversationQuery as RoomQuery;
+
+#[cfg(feature = "v0_6")]
+impl RoomQuery {
+    pub const fn new(conversation_id: ConversationId, totals: bool) -> Self {
+        Self { conversation_id, totals }
+    }
+}
 
 /// A room's newest messages. They replace all that the client has of the room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +43,9 @@ pub struct RoomPage {
     /// Whether there may be earlier messages.
     pub has_more: bool,
     pub last_seq: Seq,
+    /// The pinned messages that are not among `events`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pinned: Option<PinnedMessages>,
     /// The senders' names and pictures.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub users: Vec<Profile>,
@@ -32,7 +59,18 @@ pub struct RoomPage {
 impl RoomPage {
     pub fn new(conversation_id: ConversationId, name: String, settings: ConversationSettings, last_seq: Seq) -> Self {
         let (events, users, files) = (Vec::new(), Vec::new(), Vec::new());
-        Self { conversation_id, name, settings, events, has_more: false, last_seq, users, files, viewers: 0 }
+        Self {
+            conversation_id,
+            name,
+            settings,
+            events,
+            has_more: false,
+            last_seq,
+            pinned: None,
+            users,
+            files,
+            viewers: 0,
+        }
     }
 }
 
@@ -42,9 +80,18 @@ impl RoomPage {
 #[non_exhaustive]
 pub struct RoomUpdate {
     pub conversation_id: ConversationId,
-    /// In order and without a gap, the user's own too. Skip those up to the page's `last_seq`.
+    /// In order, the user's own too. Skip those up to the page's `last_seq`. There is no gap, except for the votes in `totals`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<Event>,
+    /// If `room:watch` asked for them: what the last vote for each option has left. Apply them among `events`, in order of `seq`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub totals: Vec<VoteTotal>,
+    /// If `room:watch` asked for `totals`: the user's votes in the polls of the page before.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub own_votes: Vec<OwnVote>,
+    /// The messages that `events` have pinned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pinned: Option<PinnedMessages>,
     /// The senders' names and pictures.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub users: Vec<Profile>,
@@ -65,8 +112,57 @@ pub struct RoomUpdate {
 
 impl RoomUpdate {
     pub fn new(conversation_id: ConversationId, viewers: u64, hearts: u64) -> Self {
-        let (events, users, files, signals, deltas) = Default::default();
-        Self { conversation_id, events, users, files, signals, deltas, viewers, hearts }
+        let (events, totals, own_votes, pinned, users, files, signals, deltas) = Default::default();
+        Self { conversation_id, events, totals, own_votes, pinned, users, files, signals, deltas, viewers, hearts }
+    }
+}
+
+/// Pinned messages of a room: those pinned last, up to 24 KiB.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PinnedMessages {
+    pub events: Vec<Event>,
+    /// They include the events up to this one.
+    pub last_seq: Seq,
+}
+
+impl PinnedMessages {
+    pub const fn new(events: Vec<Event>, last_seq: Seq) -> Self {
+        Self { events, last_seq }
+    }
+}
+
+/// The count of a poll's option, and the poll's state, after the vote at `seq`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct VoteTotal {
+    pub seq: Seq,
+    pub message_id: EventId,
+    pub emoji: String,
+    pub count: u32,
+    pub poll: PollState,
+}
+
+impl VoteTotal {
+    pub const fn new(seq: Seq, message_id: EventId, emoji: String, count: u32, poll: PollState) -> Self {
+        Self { seq, message_id, emoji, count, poll }
+    }
+}
+
+/// A vote of the session's user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OwnVote {
+    pub message_id: EventId,
+    pub emoji: String,
+}
+
+impl OwnVote {
+    pub const fn new(message_id: EventId, emoji: String) -> Self {
+        Self { message_id, emoji }
     }
 }
 

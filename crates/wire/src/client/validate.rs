@@ -18,9 +18,8 @@ use crate::{
     limits::{
         ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, BLOCKS_PAGE_DEFAULT,
         BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES, CRYPTO_FIELD_BYTES,
-        EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX, HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX,
-        MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX,
-        TOKEN_BYTES,
+        GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX, HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX, MEMBERS_PAGE_DEFAULT,
+        MEMBERS_PAGE_MAX, PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX, TOKEN_BYTES,
     },
     sanctions::REASON_BYTES,
 };
@@ -92,8 +91,11 @@ impl DeleteMessage {
 impl ReactToMessage {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
-        check_text("emoji", &self.emoji, EMOJI_BYTES)?;
-        check_shown("emoji", &self.emoji)
+        #[cfg(feature = "v0_6")]
+        if self.user_id.is_some() && self.change == crate::ReactionChange::Add {
+            return Err(bad("`data.user_id`: only with `change: remove`"));
+        }
+        crate::checks::check_reaction("emoji", &self.emoji)
     }
 }
 
@@ -121,7 +123,12 @@ impl RenameConversation {
 }
 
 impl MembersChange {
+    /// A ban takes its `remove_messages` out before this.
     pub fn validate(&self) -> Result<(), ErrorReply> {
+        #[cfg(feature = "v0_6")]
+        if self.remove_messages {
+            return Err(bad("`data.remove_messages`: only for a ban of one user"));
+        }
         check_temp_id(&self.temp_id)?;
         check_users(&self.user_ids, GROUP_CHANGE_USERS_MAX)
     }

@@ -79,7 +79,7 @@ pub use written_setting::*;
 
 pub use crate::{
     append::{
-        Action, AnswerResponse, Append, Authority, HandOver, OPENED, OpenDirect, Person, Terms, Treatment,
+        Action, AnswerResponse, Append, Authority, HandOver, OPENED, OpenDirect, Person, Terms, Treatment, Withdrawal,
         server_temp_id,
     },
     level::*,

@@ -77,9 +77,12 @@ pub struct Remove {
     pub temp_id: String,
     pub conversation: Option<ConversationId>,
     pub since_ms: i64,
+    /// The admin whose rights it uses, in place of the app's. Since level 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<UserId>,
 }
 
-/// The messages that a user sent to a conversation between two times, in the order of their `temp_id`s.
+/// The messages and reactions that a user sent to a conversation between two times, in the order of their `temp_id`s.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrittenRead {
     pub conversation: ConversationId,
@@ -96,4 +99,15 @@ pub struct WrittenPage {
     pub messages: Vec<EventId>,
     /// `after` of the next page.
     pub next: Option<String>,
+    /// Since level 19.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reactions: Vec<AddedReaction>,
+}
+
+/// An event that added a reaction.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddedReaction {
+    pub event: EventId,
+    pub message: EventId,
+    pub emoji: String,
 }

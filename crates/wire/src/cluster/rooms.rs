@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, Epoch, Seq, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, UserId};
 
 use super::{Head, HistoryEvents, Person};
 use crate::{Open, settings::ConversationSettings};
@@ -23,6 +23,19 @@ pub enum RoomAnswer {
     /// Those who could not be made followers, by the ids that named them.
     LeftOut(Vec<UserId>),
     Followers(Vec<UserId>),
+    Messages(HistoryEvents),
+    Votes(Vec<Vote>),
+}
+
+/// The most polls, and the most users, in one call for votes.
+pub const VOTES_OF_POLLS_MAX: usize = 16;
+pub const VOTES_OF_USERS_MAX: usize = 1000;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Vote {
+    pub poll: EventId,
+    pub user: UserId,
+    pub emoji: String,
 }
 
 /// What decides who may watch a room.

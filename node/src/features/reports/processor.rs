@@ -55,8 +55,8 @@ impl ReportProcessor {
                 settled.end = self.release(owned, &report).await;
                 settled.end.is_some()
             }
-            Case::Removal(mut removal, mut cursor) => {
-                let step = removal::step(self, owned, &mut removal, &mut cursor).await;
+            Case::Removal { mut removal, mut cursor, by } => {
+                let step = removal::step(self, owned, (&mut removal, by), &mut cursor).await;
                 settled.end = (step == Step::Finished).then_some(WorkEnd::Removed);
                 settled.progress = Some((removal.removed, cursor));
                 step != Step::Stuck
@@ -96,13 +96,13 @@ fn filed(case: &Case) -> Option<WebhookJob> {
 fn ended(case: &Case) -> WebhookJob {
     match case {
         Case::Report(report) => WebhookJob::ReportResolved(Box::new(report.summary.clone())),
-        Case::Removal(removal, _) => WebhookJob::MessagesRemoved(Box::new(*removal)),
+        Case::Removal { removal, .. } => WebhookJob::MessagesRemoved(Box::new(*removal)),
     }
 }
 
 fn changed_at_ms(case: &Case) -> i64 {
     match case {
         Case::Report(it) => it.summary.resolution.as_ref().map_or(it.summary.created_at_ms, |it| it.resolved_at_ms),
-        Case::Removal(removal, _) => removal.finished_at_ms.unwrap_or(removal.created_at_ms),
+        Case::Removal { removal, .. } => removal.finished_at_ms.unwrap_or(removal.created_at_ms),
     }
 }

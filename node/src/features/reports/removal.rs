@@ -1,10 +1,12 @@
-//! Deletes a user's messages, conversation by conversation, with ordinary deletions of the app.
+//! Deletes a user's messages and reactions, conversation by conversation, with ordinary commands of the app or of an admin.
 
 use futures_util::future::join_all;
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
 use tertulia_wire::{
-    Open,
-    cluster::{Action, Append, Authority, ROOMS, Refusal, WrittenRead, call::personal, server_temp_id},
+    Open, ReactionChange,
+    cluster::{
+        Action, AddedReaction, Append, Authority, ROOMS, Refusal, Terms, WrittenRead, call::personal, server_temp_id,
+    },
     reports::Removal,
 };
 
@@ -27,7 +29,7 @@ pub(super) enum Step {
 pub(super) async fn step(
     processor: &ReportProcessor,
     (slot, epoch): (Slot, Epoch),
-    removal: &mut Removal,
+    (removal, by): (&mut Removal, Option<UserId>),
     cursor: &mut RemovalCursor,
 ) -> Step {
     for _ in 0..PAGES_PER_STEP {
@@ -47,12 +49,20 @@ pub(super) async fn step(
             return Step::Stuck;
         };
 
-        let deletions = page.messages.iter().map(|message| delete(processor, removal, conversation, *message));
+        let is_empty = page.messages.is_empty() && page.reactions.is_empty();
+        let undo = |event, action| undo(processor, (removal, by), (conversation, event), action);
+        let withdrawals = page.reactions.into_iter().map(|AddedReaction { event, message, emoji }| {
+            undo(event, Action::React { message, emoji, change: ReactionChange::Remove })
+        });
+        if join_all(withdrawals).await.contains(&None) {
+            return Step::Stuck;
+        }
+        let deletions = page.messages.iter().map(|&message| undo(message, Action::Delete { message }));
         let Some(removed) = join_all(deletions).await.into_iter().sum::<Option<u64>>() else { return Step::Stuck };
         metrics::counter!(names::MESSAGES_REMOVED_TOTAL).increment(removed);
         removal.removed += removed;
         *cursor = RemovalCursor { conversation: Some(conversation), after: page.next };
-        if !page.messages.is_empty() {
+        if !is_empty {
             break;
         }
     }
@@ -98,26 +108,27 @@ async fn next_conversation(
     Ok(None)
 }
 
-/// Returns 1 if this removal has deleted the message, 0 if something else has, and `None` if that is not known.
-async fn delete(
+/// Returns 1 if this removal has undone the event, 0 if something else has or it must stay, and `None` if that is not known.
+async fn undo(
     processor: &ReportProcessor,
-    removal: &Removal,
-    conversation: ConversationId,
-    message: EventId,
+    (removal, by): (&Removal, Option<UserId>),
+    (conversation, event): (ConversationId, EventId),
+    action: Action,
 ) -> Option<u64> {
+    let reaction_of = matches!(action, Action::React { .. }).then_some(removal.user_id);
     let append = Append {
         conversation,
         direct_peer: None,
-        sender: APP,
-        authority: Authority::App,
+        sender: by.unwrap_or(APP),
+        authority: if by.is_some() { Authority::Member } else { Authority::App },
         origin: None,
-        temp_id: server_temp_id(format_args!("removal:{}:{message}", removal.removal_id)),
-        action: Action::Delete { message },
-        terms: Open::default(),
+        temp_id: server_temp_id(format_args!("removal:{}:{event}", removal.removal_id)),
+        action,
+        terms: Open::new(Terms { reaction_of, ..Terms::default() }),
     };
     match processor.peers.append(append).await {
         Ok(_) => Some(1),
-        Err(Refusal::NoChange(_) | Refusal::NotFound) => Some(0),
+        Err(Refusal::NoChange(_) | Refusal::NotFound | Refusal::NotAllowed(_) | Refusal::NeedsPeople) => Some(0),
         Err(_) => None,
     }
 }

@@ -156,6 +156,19 @@ impl Backlog {
         batch
     }
 
+    /// Holds back the conversation's further commands. Those that are in line already can still be taken.
+    pub fn pause(&mut self, id: ConversationId) {
+        self.commands.pause(Flow::Commands(id));
+        self.commands.pause(Flow::Marks(id));
+    }
+
+    /// Ends a pause. `taken` are the commands that were taken since just before it.
+    pub fn resume(&mut self, id: ConversationId, taken: Vec<Command>) {
+        self.back(taken);
+        self.commands.resume(Flow::Commands(id));
+        self.commands.resume(Flow::Marks(id));
+    }
+
     /// Puts commands back at the front, in order.
     pub fn back(&mut self, commands: Vec<Command>) {
         for command in commands.into_iter().rev() {

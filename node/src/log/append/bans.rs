@@ -2,12 +2,12 @@
 //!
 //! A ban is stored under the id that it names, and holds for all ids of that person.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, slice};
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     EventKind, Role,
-    cluster::{Append, Authority, Person, Refusal},
+    cluster::{Action, Append, Authority, Person, Refusal},
     limits::BANS_MAX,
 };
 
@@ -22,10 +22,22 @@ use super::{
 };
 use crate::store::PastChange;
 
-/// Decides for every way into a group. Valid only for commands whose bans were loaded; see
-/// [`Log::wanted_bans`](super::Log::wanted_bans).
+/// Decides for every way into a group. Valid only for the users that the command [`concerned`].
 pub(super) fn is_banned(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
-    context.details.bans.get(&context.id).is_some_and(|bans| ids_of(append, user).any(|id| bans.contains_key(&id)))
+    ids_of(append, user).any(|id| context.details.is_banned(context.id, id))
+}
+
+/// The ids whose bans the command depends on. A viewer's command comes with its sender's profile.
+pub(super) fn concerned(append: &Append) -> impl Iterator<Item = UserId> {
+    let named = match &append.action {
+        Action::Add { users } | Action::Ban { users } | Action::Unban { users } => &users[..],
+        Action::HandOver(it) => slice::from_ref(&it.into),
+        Action::Join { .. } => slice::from_ref(&append.sender),
+        _ if append.people().is_some() => slice::from_ref(&append.sender),
+        _ => &[],
+    };
+    let people = append.people().into_iter().flatten().flat_map(Person::ids).copied();
+    named.iter().flat_map(|user| ids_of(append, *user)).chain(people)
 }
 
 /// The person whom the command names. A stranger's other ids do not count, so that no answer reveals them.
@@ -56,13 +68,14 @@ pub(super) fn ban(
         return Err(Refusal::Invalid("you cannot ban yourself or the app".into()).into());
     }
     let removes = everybody.iter().any(|user| context.conversation.member(*user).is_some());
-    let bans = context.details.bans.entry(context.id).or_default();
+    let bans = &mut context.details.of(context.id).bans;
     let is_new = |user: &UserId| bans.get(user).is_none_or(|was_locked| is_locked && !was_locked);
     let new: BTreeSet<UserId> = users.iter().copied().filter(is_new).collect();
     if new.is_empty() && !removes {
         return Err(Refusal::NoChange("all of these users are already banned".into()).into());
     }
-    if bans.len() + new.iter().filter(|user| !bans.contains_key(user)).count() > BANS_MAX {
+    let ban_count = context.conversation.ban_count + new.iter().filter(|user| !bans.contains_key(user)).count();
+    if ban_count > BANS_MAX {
         return Err(Refusal::LimitReached(format!("a group can have at most {BANS_MAX} bans; lift some first")).into());
     }
     let event = if removes { group::remove(context, append, &everybody)? } else { updated(context) };
@@ -71,8 +84,9 @@ pub(super) fn ban(
     }
     for user in new {
         past::write(context, PastChange::Banned { user, by: append.sender, at_ms: context.at_ms, is_locked });
-        context.details.bans.entry(context.id).or_default().insert(user, is_locked);
+        context.details.of(context.id).bans.insert(user, is_locked);
     }
+    context.conversation.ban_count = ban_count;
     Ok(event)
 }
 
@@ -82,7 +96,7 @@ pub(super) fn unban(
     users: &[UserId],
 ) -> Result<NewEvent, Refusal> {
     context.conversation.require(append, Role::Admin)?;
-    let bans = context.details.bans.entry(context.id).or_default();
+    let bans = &mut context.details.of(context.id).bans;
     let ids = users.iter().flat_map(|user| ids_of(append, *user));
     let lifted: BTreeSet<UserId> = ids.filter(|id| bans.contains_key(id)).collect();
     if lifted.is_empty() {
@@ -92,6 +106,7 @@ pub(super) fn unban(
         return Err(Refusal::NotAllowed("only the app's back end can lift this ban".into()));
     }
     bans.retain(|id, _| !lifted.contains(id));
+    context.conversation.ban_count = context.conversation.ban_count.saturating_sub(lifted.len());
     lifted.into_iter().for_each(|user| past::write(context, PastChange::Unbanned(user)));
     Ok(updated(context))
 }

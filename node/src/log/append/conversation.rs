@@ -13,7 +13,7 @@ use tertulia_wire::{
     decode_message,
 };
 
-use super::{followers::Followers, slow_mode::LastMessages};
+use super::{followers::Followers, rooms::AudiencePace, slow_mode::LastMessages};
 use crate::store::{
     MemberPast, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
     WrittenConversation, WrittenKind, both, entry::staying,
@@ -36,6 +36,7 @@ pub struct Conversation {
     pub created_by: UserId,
     pub created_at_ms: i64,
     pub member_count: u64,
+    pub ban_count: usize,
     pub last_seq: Seq,
     /// The seq at which the conversation was last deleted; zero if it never was.
     pub deleted_seq: Seq,
@@ -46,8 +47,7 @@ pub struct Conversation {
     pub pair_is_blocked: bool,
     pub settings: Open<ConversationSettings>,
     pub(super) last_messages: Option<Box<LastMessages>>,
-    /// The Unix time up to which a room's audience has used its rate.
-    pub(super) audience_busy_until_us: i64,
+    pub(super) audience_pace: AudiencePace,
     /// Set for a room.
     pub(super) followers: Option<Box<Followers>>,
     /// Current members, and `None` for users who are known not to be members.
@@ -107,6 +107,7 @@ impl Conversation {
             created_by,
             created_at_ms,
             member_count: 0,
+            ban_count: 0,
             last_seq: Seq::ZERO,
             deleted_seq: Seq::ZERO,
             message_no: MessageNo::ZERO,
@@ -114,7 +115,7 @@ impl Conversation {
             pair_is_blocked: false,
             settings: Open::default(),
             last_messages: None,
-            audience_busy_until_us: 0,
+            audience_pace: AudiencePace::default(),
             followers: None,
             members: HashMap::new(),
             completeness: Completeness::Complete,
@@ -150,6 +151,7 @@ impl Conversation {
             created_by,
             created_at_ms,
             member_count,
+            ban_count: stored.ban_count,
             last_seq: end.map_or(Seq::ZERO, |end| end.seq),
             message_no: end.map_or(MessageNo::ZERO, |end| end.message_no),
             deleted_seq: stored.deleted_seq,
@@ -160,7 +162,7 @@ impl Conversation {
             completeness,
             followers: stored.followers.map(|it| Box::new(it.into())),
             last_messages: None,
-            audience_busy_until_us: 0,
+            audience_pace: AudiencePace::default(),
             everybody: None,
             newest: newest.into_iter().take(remembered).rev().collect(),
             recent: VecDeque::new(),
@@ -216,8 +218,7 @@ impl Conversation {
         self.is_complete() || self.members.contains_key(&user)
     }
 
-    /// Clears a large group's member cache if it is full. Call it before a batch's look-ups, whose results must stay
-    /// cached.
+    /// Clears a large group's member cache if it is full. Call it only between batches.
     pub fn make_room(&mut self) {
         if self.is_large() && self.members.len() >= LARGE_MEMBERS_KNOWN_MAX {
             self.members.clear();

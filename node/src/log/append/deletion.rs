@@ -29,12 +29,6 @@ impl Conversation {
     }
 }
 
-impl Request {
-    pub(super) fn deletes_conversation(&self) -> bool {
-        matches!(self, Self::Append(append) if matches!(append.action, Action::DeleteConversation))
-    }
-}
-
 /// The decision on a request to a deleted conversation. `None` if the usual rules apply.
 pub(super) fn guard(request: &Request) -> Option<Decision> {
     let refusal = match request {
@@ -66,13 +60,13 @@ pub(super) fn decide(
         return Err(Refusal::NotAllowed("only the app can delete a conversation".into()));
     }
     let (slot, id, seq) = (context.slot, context.id, context.conversation.last_seq.next());
-    let stored = context.details.members_ever.get(&id).ok_or(Refusal::Internal)?;
+    let stored = context.details.of(id).members_ever.as_ref().ok_or(Refusal::Internal)?;
     let drafted = context.draft.batch.members.iter().filter(|it| it.conversation == id).map(|it| it.user);
     let users: BTreeSet<UserId> = stored.iter().copied().chain(drafted).collect();
 
     let conversation = &mut *context.conversation;
     (conversation.deleted_seq, conversation.member_count) = (seq, 0);
-    conversation.followers = None;
+    (conversation.followers, conversation.ban_count) = (None, 0);
     if let Kind::Group { name, .. } = &mut conversation.kind {
         name.clear();
     }

@@ -1,150 +1,153 @@
-//! Extra state that the commands of one batch need beyond their conversations. It is looked up for each batch, and
-//! stays valid meanwhile because only this lane changes it.
+//! What commands need from the store beyond their cached conversations. It stays valid until a batch has decided a command of that
+//! conversation, because only this lane changes it.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 
 use bytes::Bytes;
-use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
-use tertulia_wire::{EventKind, client::Timer};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, UserId};
 
-use super::import::Past;
-use crate::store::{MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
+use super::{import::Past, target::TargetMessage};
+use crate::store::{ConversationKey, MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
 
-/// The look-ups that a batch needs.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Lookups {
-    pub targets: Vec<TargetKey>,
-    /// The messages being edited, whose current bodies are needed.
-    pub bodies: Vec<TargetKey>,
-    pub members: Vec<MemberKey>,
-    pub positions: Vec<PositionKey>,
+/// Something to read from the store.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum Lookup {
+    Conversation(ConversationKey),
+    /// The direct conversation without a key, which has the blocks of those with one.
+    Pair(ConversationKey, DirectPair),
+    Member(MemberKey),
+    Ban(MemberKey),
+    Target(TargetKey),
+    Body(TargetKey),
+    Position(PositionKey),
+    /// Whether the user has a message with this `temp_id`.
+    Answer(MemberKey, String),
+    LastMessages(ConversationKey),
+    Seniority(ConversationKey),
+    Everybody(ConversationKey),
+    MembersEver(ConversationKey),
 }
 
-impl Lookups {
-    pub fn is_empty(&self) -> bool {
-        self.targets.is_empty() && self.members.is_empty() && self.positions.is_empty()
-    }
-
-    pub fn dedup(&mut self) {
-        fn once<T: Eq + std::hash::Hash + Copy>(keys: &mut Vec<T>) {
-            let mut seen = HashSet::new();
-            keys.retain(|key| seen.insert(*key));
+impl Lookup {
+    pub const fn conversation(&self) -> ConversationId {
+        match self {
+            Self::Conversation(key)
+            | Self::Pair(key, _)
+            | Self::LastMessages(key)
+            | Self::Seniority(key)
+            | Self::Everybody(key)
+            | Self::MembersEver(key) => key.id,
+            Self::Member(key) | Self::Ban(key) | Self::Answer(key, _) => key.conversation,
+            Self::Target(key) | Self::Body(key) => key.conversation,
+            Self::Position(key) => key.conversation,
         }
-        once(&mut self.targets);
-        once(&mut self.bodies);
-        once(&mut self.members);
-        once(&mut self.positions);
+    }
+
+    /// Whether it reads a list that can be long, and not a key.
+    pub const fn is_list(&self) -> bool {
+        matches!(self, Self::LastMessages(_) | Self::Seniority(_) | Self::Everybody(_) | Self::MembersEver(_))
     }
 }
 
-/// A message that commands refer to, including the changes that the batch has made so far.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TargetMessage {
-    pub seq: Seq,
-    pub kind: EventKind,
-    pub sender: UserId,
-    pub deleted: bool,
-    pub has_expired: bool,
-    pub edited_at_ms: Option<i64>,
-    pub is_reply: bool,
-    pub has_replies: bool,
-    /// The message's reactions by user, loaded only for users who react in this batch.
-    pub reactions: HashMap<UserId, BTreeSet<String>>,
-    /// The distinct emojis of all users' reactions, loaded up to the limit plus one.
-    pub emojis: BTreeSet<String>,
-    pub timer: Option<Timer>,
-}
-
-/// What the look-ups found.
+/// What the look-ups found, with the changes that the current batch has made so far.
 #[derive(Debug, Default)]
 pub struct Details {
     /// The existing events that the batch's import repeats or refers to.
     pub(super) past: Past,
-    /// The present and former members of the conversations that the batch deletes.
-    pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
-    /// The banned users of each group in which the batch adds a member or changes a ban.
-    pub(super) bans: HashMap<ConversationId, crate::store::Bans>,
-    /// The keys of the answers that the batch would open, and whose messages are already stored.
-    pub(super) stored_answers: HashSet<(ConversationId, UserId, String)>,
-    targets: HashMap<(ConversationId, EventId), TargetMessage>,
-    bodies: HashMap<(ConversationId, EventId), Bytes>,
-    positions: HashMap<(ConversationId, Seq), MessageNo>,
-    seniority: HashMap<ConversationId, Vec<MemberSeniority>>,
-    everybody: HashMap<ConversationId, Vec<UserId>>,
+    conversations: HashMap<ConversationId, ConversationDetails>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct ConversationDetails {
+    /// Also those that found nothing.
+    done: HashSet<Lookup>,
+    /// The present and former members, if the conversation is to be deleted.
+    pub members_ever: Option<Vec<UserId>>,
+    /// Those of the users in the commands who are banned, each with whether only the back end can lift the ban.
+    pub bans: HashMap<UserId, bool>,
+    /// The keys of the answers that would be opened, and whose messages are already stored.
+    pub stored_answers: HashSet<(UserId, String)>,
+    /// The members of a large group before this batch.
+    pub everybody: Option<Vec<UserId>>,
+    targets: HashMap<EventId, TargetMessage>,
+    bodies: HashMap<EventId, Bytes>,
+    positions: HashMap<Seq, MessageNo>,
+    seniority: Option<Vec<MemberSeniority>>,
 }
 
 impl Details {
+    pub(super) fn get(&self, conversation: ConversationId) -> Option<&ConversationDetails> {
+        self.conversations.get(&conversation)
+    }
+
+    pub(super) fn of(&mut self, conversation: ConversationId) -> &mut ConversationDetails {
+        self.conversations.entry(conversation).or_default()
+    }
+
+    pub fn has(&self, lookup: &Lookup) -> bool {
+        self.get(lookup.conversation()).is_some_and(|it| it.done.contains(lookup))
+    }
+
+    /// Notes that it need not be looked up again.
+    pub fn done(&mut self, lookup: Lookup) {
+        self.of(lookup.conversation()).done.insert(lookup);
+    }
+
+    pub(super) fn forget(&mut self, conversation: ConversationId) {
+        if !self.conversations.is_empty() {
+            self.conversations.remove(&conversation);
+        }
+    }
+
     pub fn add_target(&mut self, key: TargetKey, stored: StoredTarget) {
-        let StoredTarget {
-            seq,
-            kind,
-            sender,
-            deleted,
-            has_expired,
-            edited_at_ms,
-            is_reply,
-            has_replies,
-            own_emojis,
-            emojis,
-            timer,
-        } = stored;
-        let message = self.targets.entry((key.conversation, key.message)).or_insert_with(|| TargetMessage {
-            seq,
-            kind,
-            sender,
-            deleted,
-            has_expired,
-            edited_at_ms,
-            is_reply,
-            has_replies,
-            reactions: HashMap::new(),
-            emojis: emojis.into_iter().collect(),
-            timer,
-        });
-        message.reactions.insert(key.user, own_emojis.into_iter().collect());
+        let own = stored.reactions.counts.iter().filter(|it| it.mine).map(|it| it.emoji.clone()).collect();
+        let message = self.of(key.conversation).targets.entry(key.message).or_insert_with(|| stored.into());
+        message.reactions.insert(key.user, own);
     }
 
     pub fn add_position(&mut self, key: PositionKey, message_no: MessageNo) {
-        self.positions.insert((key.conversation, key.seq), message_no);
+        self.of(key.conversation).positions.insert(key.seq, message_no);
     }
 
     pub fn add_seniority(&mut self, conversation: ConversationId, members: Vec<MemberSeniority>) {
-        self.seniority.insert(conversation, members);
+        self.of(conversation).seniority = Some(members);
     }
 
     pub fn target(&mut self, conversation: ConversationId, message: EventId) -> Option<&mut TargetMessage> {
-        self.targets.get_mut(&(conversation, message))
+        self.conversations.get_mut(&conversation)?.targets.get_mut(&message)
     }
 
     /// The content of a message that the batch edits, as it is at this point of the batch. Empty if it has none.
     pub fn body(&self, conversation: ConversationId, message: EventId) -> &[u8] {
-        self.bodies.get(&(conversation, message)).map_or(&[][..], |body| &body[..])
+        self.get(conversation).and_then(|it| it.bodies.get(&message)).map_or(&[][..], |body| &body[..])
     }
 
     pub fn set_body(&mut self, conversation: ConversationId, message: EventId, body: Bytes) {
-        self.bodies.insert((conversation, message), body);
+        self.of(conversation).bodies.insert(message, body);
     }
 
     pub fn position(&self, conversation: ConversationId, seq: Seq) -> Option<MessageNo> {
-        self.positions.get(&(conversation, seq)).copied()
+        self.get(conversation)?.positions.get(&seq).copied()
     }
 
     /// The group's most senior members. `None` if they have to be looked up (again).
     pub fn seniority(&self, conversation: ConversationId) -> Option<&[MemberSeniority]> {
-        self.seniority.get(&conversation).map(Vec::as_slice)
+        self.get(conversation)?.seniority.as_deref()
     }
 
     /// Call this when the group's members or roles change.
     pub fn forget_seniority(&mut self, conversation: ConversationId) {
-        self.seniority.remove(&conversation);
-    }
-
-    pub fn add_everybody(&mut self, conversation: ConversationId, members: Vec<UserId>) {
-        self.everybody.insert(conversation, members);
+        if let Some(details) = self.conversations.get_mut(&conversation) {
+            details.seniority = None;
+        }
     }
 
     /// The members of a large group before this batch, where they were looked up.
     pub fn everybody(&self, conversation: ConversationId) -> Option<&[UserId]> {
-        self.everybody.get(&conversation).map(Vec::as_slice)
+        self.get(conversation)?.everybody.as_deref()
+    }
+
+    pub(super) fn is_banned(&self, conversation: ConversationId, user: UserId) -> bool {
+        self.get(conversation).is_some_and(|it| it.bans.contains_key(&user))
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, UserId};
-use tertulia_wire::{ReactionChange, Trace, cluster::DeliverEntry};
+use tertulia_wire::{Trace, cluster::DeliverEntry};
 
 use crate::store::{
     AppendBatch, NewEvent, WrittenConversation, WrittenExpiry, WrittenMember, WrittenReaction, WrittenStanding,
@@ -93,11 +93,8 @@ impl Draft {
         self.batch.reactions.push(written);
     }
 
-    /// Drops the reactions that this batch has added to a message that it now deletes.
-    pub fn forget_reactions(&mut self, conversation: ConversationId, message: Seq) {
-        self.batch.reactions.retain(|it| {
-            (it.conversation, it.message_seq) != (conversation, message) || it.change == ReactionChange::Remove
-        });
+    pub fn has_reactions(&self, conversation: ConversationId, message: Seq) -> bool {
+        self.batch.reactions.iter().any(|it| (it.conversation, it.message_seq) == (conversation, message))
     }
 
     /// Adds a standing, replacing the batch's earlier version and keeping its recipients.

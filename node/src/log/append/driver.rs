@@ -19,8 +19,9 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
+use self::look_up::{LookedUp, Ready, conversations_of};
 use super::{
-    Committed, LaneInputs, LaneOutputs, Request,
+    Committed, Details, LaneInputs, LaneOutputs, Request,
     backlog::{Backlog, Command},
     cursors::Cursors,
     draft::Draft,
@@ -90,9 +91,8 @@ struct Committer {
     log: Log,
     backlog: Backlog,
     parked: Parked<Command>,
-    /// The task that loads the parked commands' conversations. At most one runs.
-    loads: JoinSet<look_up::Loaded>,
-    batch_max: usize,
+    look_ups: JoinSet<LookedUp>,
+    details: Details,
     marks: WaitingMarks<Command>,
     cursors: Cursors,
     journal: Journal,
@@ -127,9 +127,9 @@ pub async fn run(
         lane,
         log: Log::new(settings.fanout_limit).configured(settings.conversations),
         backlog: Backlog::new(settings.batch_max, max_bytes),
-        parked: Parked::new(),
-        loads: JoinSet::new(),
-        batch_max: settings.batch_max,
+        parked: Parked::new(settings.batch_max),
+        look_ups: JoinSet::new(),
+        details: Details::default(),
         marks: WaitingMarks::new(settings.mark_interval, settings.batch_max, Instant::now()),
         cursors: Cursors::default(),
         settler,
@@ -143,16 +143,14 @@ pub async fn run(
             break Ok(());
         }
         let mut only_cursors = false;
-        let mut loaded = None;
         if committer.backlog.is_empty() {
-            committer.parked.forget_loaded();
             let marks_due = committer.marks.due_at().into_iter().chain(committer.journal_due()).min();
             tokio::select! {
                 // Control messages come first, so that a slot is open before its first command is taken.
                 biased;
                 () = stop.cancelled() => break Ok(()),
                 Some(message) = control.recv() => committer.on_control(message, &cursors_waiting),
-                Some(load) = committer.loads.join_next() => loaded = Some(load),
+                Some(looked_up) = committer.look_ups.join_next() => committer.release(looked_up?),
                 count = queue.recv_many(&mut received, settings.batch_max) => if count == 0 { break Ok(()) },
                 () = sleep_until(marks_due.unwrap_or(committer.cursors_due)), if marks_due.is_some() => {}
                 () = sleep_until(committer.cursors_due) => {
@@ -162,11 +160,11 @@ pub async fn run(
                     }
                 }
             }
-        } else if !committer.backlog.is_retrying() {
-            loaded = committer.loads.try_join_next();
         }
-        if let Some(loaded) = loaded {
-            committer.release(loaded?);
+        while !committer.backlog.is_retrying()
+            && let Some(looked_up) = committer.look_ups.try_join_next()
+        {
+            committer.release(looked_up?);
         }
         while let Ok(message) = control.try_recv() {
             committer.on_control(message, &cursors_waiting);
@@ -201,8 +199,8 @@ pub async fn run(
     while let Some(queued) = queue.recv().await {
         committer.accept(queued);
     }
-    let waiting = [committer.parked.close(|_| true), committer.backlog.take_all(), committer.marks.take_all()];
-    for command in waiting.into_iter().flatten() {
+    committer.unpark(|_| true);
+    for command in committer.backlog.take_all().into_iter().chain(committer.marks.take_all()) {
         committer.answer(command, Err(Refusal::NotServing));
     }
     committer.settler.finish().await;
@@ -245,7 +243,7 @@ impl Committer {
                 self.retries_until = Instant::now() + RETRY_WINDOW;
                 self.log.open_slot(&taken);
                 self.journal.close(taken.slot);
-                self.backlog.back(self.parked.close(|slot| slot == taken.slot));
+                self.unpark(|slot| slot == taken.slot);
                 for consumer in new_consumers {
                     self.cursors.begin(taken.slot, taken.epoch, consumer, taken.last_entry);
                 }
@@ -264,7 +262,8 @@ impl Committer {
         self.log.close_slot(slot);
         self.cursors.close(slot);
         self.journal.close(slot);
-        for command in self.parked.close(|it| it == slot).into_iter().chain(self.backlog.take_slot(slot)) {
+        self.unpark(|it| it == slot);
+        for command in self.backlog.take_slot(slot) {
             self.answer(command, Err(Refusal::NotServing));
         }
     }
@@ -273,13 +272,26 @@ impl Committer {
         self.settler.answer(command, result);
     }
 
-    /// Takes the next batch of commands, decides them and commits the result.
+    /// Takes the next batch of commands, and starts the look-ups that others need.
     async fn cycle(&mut self, stop: &CancellationToken) -> anyhow::Result<()> {
+        let ready = self.take_ready();
+        self.start_look_ups();
+        let conversations = conversations_of(&ready.commands);
+        self.decide(ready, stop).await?;
+        self.outdate(&conversations);
+        Ok(())
+    }
+
+    /// Decides the commands, and commits the result.
+    async fn decide(
+        &mut self,
+        Ready { mut commands, may_lack }: Ready,
+        stop: &CancellationToken,
+    ) -> anyhow::Result<()> {
         let cursors_go = self.cursors.is_urgent() || Instant::now() >= self.cursors_due;
         if cursors_go {
             self.cursors_due = Instant::now() + CURSOR_INTERVAL;
         }
-        let mut commands = self.take_ready();
         if Instant::now() < self.retries_until {
             let (store, answer) = (self.lane.store(), |command, result| self.answer(command, result));
             let asked = commands.len();
@@ -290,18 +302,17 @@ impl Committer {
                 self.retries_until = Instant::now() + RETRY_WINDOW;
             }
         }
-        let mut details = match self.look_up(&commands).await {
-            Ok(details) => details,
-            Err(error) => {
-                self.failed_to_load(commands, &error);
-                return Ok(());
-            }
-        };
+        if may_lack && let Err(error) = self.look_up(&commands).await {
+            self.lane.store().warn("failed to load conversations", &error);
+            commands.into_iter().for_each(|command| self.answer(command, Err(Refusal::StoreUnavailable)));
+            return Ok(());
+        }
+        self.log.set_level(self.peers.level());
         let pairs: Vec<(Slot, &Request)> = commands.iter().map(|c| (c.slot, &c.request)).collect();
         let mut entropy = || rand::rng().random::<u128>();
         let previous = self.positions(&pairs);
         let moment = Moment { now_ms: clock::unix_ms(), entropy: &mut entropy };
-        let (decisions, mut draft) = self.log.assign(&pairs, &mut details, moment);
+        let (decisions, mut draft) = self.log.assign(&pairs, &mut self.details, moment);
         if cursors_go {
             self.cursors.go_with(&mut draft.batch);
         }
@@ -404,6 +415,7 @@ impl Committer {
         batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
         batch.expiries.iter().for_each(|expiry| self.outputs.expiring.note(expiry.slot));
         batch.followers().for_each(|it| self.outputs.expiring.note(it.slot));
+        batch.deletions().for_each(|it| self.outputs.expiring.note(it.slot));
         let error = match outcome {
             Ok(()) => {
                 record_commit(&awaiting, batch.events.len(), started.elapsed());

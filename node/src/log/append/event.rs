@@ -1,29 +1,25 @@
-//! Decides messages, edits, deletions and reactions.
-
-use std::collections::BTreeSet;
+//! Decides messages, edits and deletions, and what they have in common with [`reactions`].
 
 use bytes::Bytes;
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
-    EventKind, ReactionBody, ReactionChange, Role, Target,
+    EventKind, ReactionChange, Role, Target,
     cluster::{Action, AnswerResponse, Append, Authority, Refusal, Treatment},
-    encode_reaction,
-    limits::{REACTIONS_PER_MESSAGE_MAX, REACTIONS_PER_USER_MAX},
 };
 
 use super::{
     app_data,
     commit::{Audience, NewEvent, commit},
     deletion,
-    details::TargetMessage,
     direct::has_begun,
     followers,
     log::{CommandContext, Decision},
-    responses,
+    reactions, responses,
     rights::Right,
-    rooms, teams,
+    rooms,
+    target::TargetMessage,
+    teams,
 };
-use crate::store::WrittenReaction;
 
 pub(super) fn decide(
     context: &mut CommandContext<'_, '_>,
@@ -36,7 +32,15 @@ pub(super) fn decide(
         context.conversation.require_open()?;
         return Err(Refusal::Blocked);
     }
-    let audience_busy_until_us = rooms::pace(context, append)?;
+    // The store applies a batch's edits before its reactions.
+    if append.action.kind() == EventKind::Edit
+        && let Some(message) = append.action.message().and_then(|id| context.details.target(context.id, id))
+        && (message.has_result || message.poll.is_some())
+        && context.draft.has_reactions(context.id, message.seq)
+    {
+        return Ok(Decision::Later);
+    }
+    let audience_pace = rooms::pace(context, append)?;
     let is_shadowed = is_shadowed(context, append);
     let mut new = match &append.action {
         Action::Message { body } => {
@@ -96,18 +100,11 @@ pub(super) fn decide(
             }
             unlocked?;
             target.deleted = true;
-            target.reactions.clear();
-            target.emojis.clear();
-            let (seq, new) = (target.seq, about(EventKind::Delete, Bytes::new(), *message, target));
-            context.draft.forget_reactions(context.id, seq);
-            new
+            about(EventKind::Delete, Bytes::new(), *message, target)
         }
-        // A shadowed reaction gets an event, but is not added to the message's reactions.
-        Action::React { message, emoji, change } if is_shadowed => {
-            let body = encode_reaction(&ReactionBody { emoji: emoji.clone(), change: *change });
-            about(EventKind::Reaction, body, *message, target(context, append, *message)?)
+        Action::React { message, emoji, change } => {
+            reactions::decide(context, append, (*message, emoji, *change), is_shadowed)?
         }
-        Action::React { message, emoji, change } => react(context, append, *message, emoji, *change)?,
         _ => return Err(Refusal::Internal),
     };
     if append.is(Treatment::Withheld) {
@@ -116,7 +113,7 @@ pub(super) fn decide(
     if new.kind == EventKind::Message {
         followers::before_message(context, append, !is_shadowed && !append.is_silent())?;
     }
-    context.conversation.audience_busy_until_us = audience_busy_until_us;
+    context.conversation.audience_pace = audience_pace;
     let starts_wait = new.kind == EventKind::Message && !append.is_imported() && !append.is_silent();
     if context.conversation.last_messages.is_some() && starts_wait {
         context.conversation.note_message(append.sender, context.at_ms);
@@ -131,6 +128,7 @@ pub(super) fn decide(
         }
         // As in the store, a shadowed edit changes only a shadowed message.
         if !is_shadowed || edited.kind != EventKind::Message {
+            edited.edit(&new.body);
             context.details.set_body(context.id, message, new.body.clone());
         }
     }
@@ -153,7 +151,7 @@ fn is_shadowed(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
         (_, Some(target)) if target.kind != EventKind::Message => true,
         (Action::Delete { .. }, _) => false,
         (Action::React { emoji, change: ReactionChange::Remove, .. }, Some(target)) => {
-            by_sanction && !target.reactions.get(&append.sender).is_some_and(|own| own.contains(emoji))
+            by_sanction && !target.has_reaction(append.sender, emoji)
         }
         _ => by_sanction,
     }
@@ -219,65 +217,6 @@ fn thread(context: &mut CommandContext<'_, '_>, append: &Append, id: EventId) ->
         return Err(Refusal::Invalid("`thread`: expected the first message of a thread, got a reply".into()));
     }
     Ok(Target { id, seq: first.seq })
-}
-
-fn react(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    message: EventId,
-    emoji: &str,
-    change: ReactionChange,
-) -> Result<NewEvent, Refusal> {
-    let target = target(context, append, message)?;
-    let own = target.reactions.entry(append.sender).or_default();
-    let emoji = &as_there(emoji, [&*own, &target.emojis]);
-    match change {
-        ReactionChange::Add if own.contains(emoji) => {
-            return Err(Refusal::NoChange("you have already added this reaction".into()));
-        }
-        ReactionChange::Remove if !own.contains(emoji) => {
-            return Err(Refusal::NoChange("you have not added this reaction".into()));
-        }
-        ReactionChange::Add if own.len() >= REACTIONS_PER_USER_MAX as usize => {
-            return Err(Refusal::LimitReached(format!(
-                "a user can add at most {REACTIONS_PER_USER_MAX} reactions to a message"
-            )));
-        }
-        ReactionChange::Add
-            if !target.emojis.contains(emoji) && target.emojis.len() >= REACTIONS_PER_MESSAGE_MAX as usize =>
-        {
-            return Err(Refusal::LimitReached(format!(
-                "a message can have at most {REACTIONS_PER_MESSAGE_MAX} different reactions"
-            )));
-        }
-        ReactionChange::Add => {
-            own.insert(emoji.to_owned());
-            target.emojis.insert(emoji.to_owned());
-        }
-        ReactionChange::Remove => drop(own.remove(emoji)),
-    }
-    let body = encode_reaction(&ReactionBody { emoji: emoji.to_owned(), change });
-    let (message_seq, new) = (target.seq, about(EventKind::Reaction, body, message, target));
-    context.draft.reaction(WrittenReaction {
-        slot: context.slot,
-        conversation: context.id,
-        message_seq,
-        user: append.sender,
-        emoji: emoji.to_owned(),
-        change,
-    });
-    Ok(new)
-}
-
-/// Returns the spelling of `emoji` that the first matching set already uses. Emojis that differ only in the variation
-/// selector U+FE0F count as equal.
-fn as_there(emoji: &str, among: [&BTreeSet<String>; 2]) -> String {
-    fn shape(emoji: &str) -> impl Iterator<Item = char> {
-        emoji.chars().filter(|letter| *letter != '\u{fe0f}')
-    }
-    let is_it = |it: &&String| shape(it).eq(shape(emoji));
-    let there = among.into_iter().find_map(|emojis| emojis.get(emoji).or_else(|| emojis.iter().find(is_it)));
-    there.map_or(emoji, String::as_str).to_owned()
 }
 
 fn about(kind: EventKind, body: Bytes, id: EventId, message: &TargetMessage) -> NewEvent {

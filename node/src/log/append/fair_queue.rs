@@ -1,10 +1,10 @@
 //! A queue in which no key can hold up the others. Pure.
 //!
 //! It is first in, first out, but only a share of each key's items is in line. The rest wait aside, in order, and join the end of
-//! the line as those before them leave it.
+//! the line as those before them leave it. While a key is paused, none joins.
 
 use std::{
-    collections::{HashMap, VecDeque, hash_map::Entry},
+    collections::{HashMap, HashSet, VecDeque, hash_map::Entry},
     hash::Hash,
     mem,
 };
@@ -20,6 +20,7 @@ pub(super) trait Keyed {
 pub(super) struct FairQueue<T: Keyed> {
     line: VecDeque<T>,
     keys: HashMap<T::Key, KeyLoad<T>>,
+    paused: HashSet<T::Key>,
     share: usize,
 }
 
@@ -32,10 +33,10 @@ struct KeyLoad<T> {
 
 impl<T: Keyed> FairQueue<T> {
     pub fn new(share: usize) -> Self {
-        Self { line: VecDeque::new(), keys: HashMap::new(), share }
+        Self { line: VecDeque::new(), keys: HashMap::new(), paused: HashSet::new(), share }
     }
 
-    /// The items in line. It is 0 only if the queue is empty.
+    /// The items in line. It is 0 only if all other items are paused.
     pub fn in_line(&self) -> usize {
         self.line.len()
     }
@@ -45,7 +46,7 @@ impl<T: Keyed> FairQueue<T> {
     }
 
     pub fn push_back(&mut self, item: T) {
-        let share = self.share;
+        let share = self.share_of(item.queue_key());
         let load = self.count(&item);
         if load.in_line < share {
             load.in_line += 1;
@@ -68,23 +69,43 @@ impl<T: Keyed> FairQueue<T> {
         load
     }
 
+    fn share_of(&self, key: T::Key) -> usize {
+        if self.paused.contains(&key) { 0 } else { self.share }
+    }
+
+    pub fn pause(&mut self, key: T::Key) {
+        self.paused.insert(key);
+    }
+
+    pub fn resume(&mut self, key: T::Key) {
+        self.paused.remove(&key);
+        self.change(key, |_| {});
+    }
+
     pub fn pop_front(&mut self) -> Option<T> {
         let item = self.line.pop_front()?;
-        if let Entry::Occupied(mut entry) = self.keys.entry(item.queue_key()) {
-            let load = entry.get_mut();
+        self.change(item.queue_key(), |load| {
             load.in_line -= 1;
             load.bytes -= item.bytes();
-            if load.in_line < self.share
-                && let Some(next) = load.aside.pop_front()
-            {
-                load.in_line += 1;
-                self.line.push_back(next);
-            }
-            if load.in_line == 0 {
-                entry.remove();
-            }
-        }
+        });
         Some(item)
+    }
+
+    /// Changes a key's load, and then fills its share of the line.
+    fn change(&mut self, key: T::Key, change: impl FnOnce(&mut KeyLoad<T>)) {
+        let share = self.share_of(key);
+        let Entry::Occupied(mut entry) = self.keys.entry(key) else { return };
+        let load = entry.get_mut();
+        change(load);
+        while load.in_line < share
+            && let Some(next) = load.aside.pop_front()
+        {
+            load.in_line += 1;
+            self.line.push_back(next);
+        }
+        if load.in_line == 0 && load.aside.is_empty() {
+            entry.remove();
+        }
     }
 
     /// Removes and returns the matching items, preserving the order within each key.
@@ -101,6 +122,20 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn a_paused_key_keeps_its_items_and_their_order() {
+        let mut queue = FairQueue::new(1);
+        queue.push_back((1, 0));
+        queue.pause(1);
+        [(1, 1), (2, 0), (1, 2)].into_iter().for_each(|item| queue.push_back(item));
+        let drain = |queue: &mut FairQueue<(u8, usize)>| Vec::from_iter(std::iter::from_fn(|| queue.pop_front()));
+        assert_eq!(drain(&mut queue), [(1, 0), (2, 0)]);
+        assert!(queue.bytes_of(1) > 0, "they still count against the key's part of the queue");
+        queue.push_front((1, 0));
+        queue.resume(1);
+        assert_eq!(drain(&mut queue), [(1, 0), (1, 1), (1, 2)]);
+    }
 
     /// A test item is a key and a sequence number.
     impl Keyed for (u8, usize) {

@@ -205,8 +205,7 @@ fn stop_all(context: &mut CommandContext<'_, '_>, ends: impl Fn(i64) -> bool) {
 
 /// `None` without access. The room's bans must be loaded.
 fn access_until_ms(context: &CommandContext<'_, '_>, person: &Person) -> Option<i64> {
-    let is_banned =
-        context.details.bans.get(&context.id).is_some_and(|bans| person.ids().any(|id| bans.contains_key(id)));
+    let is_banned = person.ids().any(|id| context.details.is_banned(context.id, *id));
     let until_ms = person.in_audience_until_ms(context.conversation.settings.get()?)?;
     (until_ms > context.moment.now_ms && !is_banned && !person.is_disabled && person.id != APP).then_some(until_ms)
 }

@@ -88,7 +88,7 @@ fn write_answer(
     if call.authority != Authority::App {
         return Err(Refusal::NotAllowed("only the app's back end writes answers".into()));
     }
-    if context.details.stored_answers.contains(&(context.id, call.user, write.temp_id())) {
+    if context.details.get(context.id).is_some_and(|it| it.stored_answers.contains(&(call.user, write.temp_id()))) {
         return Ok(Decision::Known(Answer::Writer(WriterState::Taken)));
     }
     context.conversation.require_open()?;

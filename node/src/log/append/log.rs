@@ -7,12 +7,12 @@ mod acknowledgements;
 mod pairs;
 mod wanted;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
+use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Level, Slot};
 use tertulia_wire::cluster::{
-    Action, Answer, Append, Authority, DeliverLive, DeliverTyping, GroupSize, Refusal, Treatment,
+    Action, Answer, Append, Authority, DeliverLive, DeliverTyping, GroupSize, LEVEL, Refusal, Treatment,
 };
 
 use self::acknowledgements::appended_whole;
@@ -32,7 +32,7 @@ use super::{
     streams::Streams,
     teams, update,
 };
-use crate::store::{AppendBatch, ConversationKey, StoredConversation, TakenSlot};
+use crate::store::{AppendBatch, StoredConversation, TakenSlot};
 
 /// The capacity of each generation of a lane's conversation cache. Groups weigh more than one.
 const CONVERSATIONS: usize = 32 * 1024;
@@ -78,8 +78,7 @@ pub struct Log {
     fanout_limit: u64,
     /// The events of the current batch whose text moderation has masked.
     masked: Vec<EventId>,
-    /// Whether a keyed direct conversation was ever cached. Until then, [`Log::missing_pairs`] has nothing to check.
-    has_keyed: bool,
+    level: Level,
     config: ConversationsConfig,
     streams: Streams,
     answers: OpenAnswers,
@@ -104,6 +103,7 @@ pub(super) struct CommandContext<'a, 'm> {
     pub at_ms: i64,
     pub fanout_limit: u64,
     pub config: ConversationsConfig,
+    pub level: Level,
     owned: &'a mut OwnedSlot,
 }
 
@@ -128,7 +128,7 @@ impl Log {
             conversations: Generations::in_rounds(CONVERSATIONS),
             fanout_limit,
             masked: Vec::new(),
-            has_keyed: false,
+            level: LEVEL,
             config: ConversationsConfig::default(),
             streams: Streams::default(),
             answers: OpenAnswers::default(),
@@ -191,27 +191,29 @@ impl Log {
         self.conversations.contains(&id)
     }
 
-    /// Which conversations must be loaded before these commands can be decided.
-    ///
-    /// Cached ones are marked as used, so they are not evicted before the commands are decided.
-    pub fn missing<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
+    /// Sets the cluster's level, which is this release's until then.
+    pub(super) const fn set_level(&mut self, level: Level) {
+        self.level = level;
+    }
+
+    /// Evicts conversations that were not used recently. Call it before a batch's commands say what they [`want`](Self::want).
+    pub fn make_room(&mut self) {
         self.conversations.make_room();
-        let mut seen = HashSet::new();
-        let mut missing = Vec::new();
-        for (slot, request) in commands {
-            let id = request.conversation();
-            if self.conversations.get_mut(&id).is_none() && seen.insert(id) {
-                missing.push(ConversationKey { slot, id });
-            }
+    }
+
+    /// Bounds what is cached of one conversation. Call it after a batch with its commands.
+    pub(super) fn make_room_in(&mut self, id: ConversationId) {
+        if !id.is_direct()
+            && let Some(conversation) = self.conversations.get_mut(&id)
+        {
+            conversation.make_room();
         }
-        missing
     }
 
     pub fn load(&mut self, slot: Slot, stored: StoredConversation) {
         let id = stored.id;
         let conversation = Conversation::stored(slot, stored);
         let weight = conversation.weight();
-        self.has_keyed |= conversation.keyed_pair().is_some();
         self.conversations.insert_weighed(id, conversation, weight);
     }
 
@@ -284,6 +286,7 @@ impl Log {
             at_ms,
             fanout_limit: self.fanout_limit,
             config: self.config,
+            level: self.level,
             owned,
         };
         let decision = match request {
@@ -324,7 +327,6 @@ impl Log {
         for written in &batch.conversations {
             if let Some(conversation) = self.conversations.get_mut(&written.id) {
                 conversation.existence = Existence::Stored;
-                self.has_keyed |= conversation.keyed_pair().is_some();
                 if conversation.is_deleted() {
                     self.streams.end_all(written.id);
                     self.answers.end_all(written.id);

@@ -1,8 +1,8 @@
 //! The append path. A store's slots are divided among lanes. Each lane has one committer, so within a slot commit order
 //! is log order.
 //!
-//! Commands wait in a [`backlog`], and are [`parked`] while their conversation is loaded.
-//! [`log`] (pure) decides each from memory and from what [`details`] looked up, and
+//! Commands wait in a [`backlog`], and are [`parked`] while what they need is looked up ([`found`]).
+//! [`log`] (pure) decides each from its cache and from those [`details`], and
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks in the lane's
 //! [`journal`].
@@ -24,6 +24,7 @@ mod event;
 mod expiry;
 mod fair_queue;
 mod followers;
+mod found;
 mod group;
 mod hand_over;
 mod handle;
@@ -34,6 +35,7 @@ mod live;
 mod log;
 mod parked;
 mod past;
+mod reactions;
 mod responses;
 mod rights;
 mod rooms;
@@ -41,6 +43,7 @@ mod settle;
 mod slow_mode;
 mod standing;
 mod streams;
+mod target;
 mod teams;
 #[cfg(test)]
 mod tests;
@@ -51,13 +54,14 @@ use tertulia_shard_map::{Epoch, EventId, Slot};
 use tertulia_wire::cluster::{DeliverLive, DeliverTyping};
 
 pub use cursors::Cursors;
-pub use details::{Details, Lookups};
+pub use details::{Details, Lookup};
 pub use draft::Draft;
 pub use driver::{LaneSettings, run};
 pub use handle::{LaneHandle, LaneInputs, Request};
 pub use hash::{check, payload_hash};
 pub use journal::{Journal, JournalSettings};
 pub use log::{Decision, Due, Log, Moment, answer_duplicate, appended};
+pub use reactions::in_name_of_its_user;
 pub use rights::APP;
 
 use crate::{

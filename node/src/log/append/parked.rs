@@ -1,150 +1,248 @@
-//! Commands that wait while their conversations are loaded, so that the lane can go on with the others. Pure.
+//! Commands that wait for look-ups, so that the lane can go on with other conversations. Pure.
+//!
+//! Conversations share a look-up, which the store cuts short if it takes long. They are then tried again in smaller groups, until
+//! the slow one is alone. That one may take its time, on other connections.
+//!
+//! What a look-up finds is valid only if no batch has had a command of that conversation since it began.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 
-use tertulia_shard_map::{ConversationId, Slot};
+use tertulia_shard_map::ConversationId;
 
-use crate::store::{ConversationKey, StoredConversation};
+use super::details::Lookup;
+
+/// The most look-ups at once that are shared, and that are of one slow conversation.
+const SHARED_MAX: usize = crate::store::QUICK_POOL_SIZE;
+const ALONE_MAX: usize = 2;
+/// Into how many groups a shared look-up is split after a timeout.
+const PARTS: usize = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Load {
-    NotStarted,
-    Running,
-    /// The lane has loaded the conversation by itself meanwhile, and may have changed it.
-    Outdated,
+pub(super) enum Turn {
+    First,
+    /// A part of a look-up that has timed out.
+    Again,
+    Alone,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct JobId(u64);
+
+/// A look-up for the driver to run.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Job {
+    pub id: JobId,
+    pub turn: Turn,
+    pub lookups: Vec<Lookup>,
+}
+
+struct Running {
+    turn: Turn,
+    waiting: Vec<ConversationId>,
+    /// The conversations for which its result is still valid.
+    unchanged: HashSet<ConversationId>,
 }
 
 struct Waiting<T> {
-    load: Load,
     commands: Vec<T>,
+    job: Option<JobId>,
 }
 
+/// The commands that waited for a look-up, by conversation and in order.
+pub(super) type Released<T> = Vec<(ConversationId, Vec<T>)>;
+
 pub(super) struct Parked<T> {
-    waiting: HashMap<ConversationKey, Waiting<T>>,
-    /// The conversations that wait to be loaded, oldest first.
-    not_started: VecDeque<ConversationKey>,
-    /// The conversations loaded for released commands. `None` if the store has no such conversation.
-    loaded: HashMap<ConversationKey, Option<StoredConversation>>,
+    waiting: HashMap<ConversationId, Waiting<T>>,
+    first: VecDeque<ConversationId>,
+    again: VecDeque<Vec<ConversationId>>,
+    alone: VecDeque<ConversationId>,
+    running: HashMap<JobId, Running>,
+    jobs: u64,
+    group_max: usize,
 }
 
 impl<T> Parked<T> {
-    pub fn new() -> Self {
-        Self { waiting: HashMap::new(), not_started: VecDeque::new(), loaded: HashMap::new() }
+    pub fn new(group_max: usize) -> Self {
+        let (waiting, first, again, alone, running) = Default::default();
+        Self { waiting, first, again, alone, running, jobs: 0, group_max }
     }
 
-    /// Keeps the command if its conversation needs a load, or if earlier commands wait for one. Otherwise returns it.
-    pub fn offer(&mut self, key: ConversationKey, command: T, needs_load: bool) -> Option<T> {
-        if let Some(waiting) = self.waiting.get_mut(&key) {
-            waiting.commands.push(command);
-        } else if needs_load && !self.loaded.contains_key(&key) {
-            self.waiting.insert(key, Waiting { load: Load::NotStarted, commands: vec![command] });
-            self.not_started.push_back(key);
-        } else {
-            return Some(command);
-        }
+    /// Keeps the command if earlier ones of its conversation wait. Otherwise returns it.
+    pub fn offer(&mut self, id: ConversationId, command: T) -> Option<T> {
+        let Some(waiting) = self.waiting.get_mut(&id) else { return Some(command) };
+        waiting.commands.push(command);
         None
     }
 
-    /// The conversations to load next. The previous load must have ended.
-    pub fn start_load(&mut self, max: usize) -> Vec<ConversationKey> {
-        let keys = Vec::from_iter(self.not_started.drain(..max.min(self.not_started.len())));
-        for key in &keys {
-            self.waiting.entry(*key).and_modify(|it| it.load = Load::Running);
-        }
-        keys
+    /// Keeps a command that [`offer`](Self::offer) has returned. No command of its conversation may be in a batch.
+    pub fn park(&mut self, id: ConversationId, command: T) {
+        self.waiting.insert(id, Waiting { commands: vec![command], job: None });
+        self.first.push_back(id);
     }
 
-    /// Returns the commands that waited for this load, each conversation's in order. `stored` is `None` if it has failed.
-    pub fn end_load(&mut self, keys: &[ConversationKey], stored: Option<Vec<StoredConversation>>) -> Vec<T> {
-        let mut stored: Option<HashMap<ConversationId, _>> =
-            stored.map(|all| all.into_iter().map(|it| (it.id, it)).collect());
-        let mut released = Vec::new();
-        for key in keys {
-            // The conversation's slot was closed during the load, and perhaps reopened.
-            if self.waiting.get(key).is_none_or(|it| it.load == Load::NotStarted) {
-                continue;
-            }
-            let Some(Waiting { load, commands }) = self.waiting.remove(key) else { continue };
-            if let (Load::Running, Some(stored)) = (load, &mut stored) {
-                self.loaded.insert(*key, stored.remove(&key.id));
-            }
-            released.extend(commands);
-        }
-        released
-    }
-
-    /// The lane needs these conversations now. Returns those that are loaded and exist, and the keys that it must load itself.
-    pub fn take_loaded(&mut self, keys: &[ConversationKey]) -> (Vec<StoredConversation>, Vec<ConversationKey>) {
-        let (mut found, mut rest) = (Vec::new(), Vec::new());
-        for key in keys {
-            match self.loaded.remove(key) {
-                Some(stored) => found.extend(stored),
-                None => rest.push(*key),
-            }
-            if let Some(waiting) = self.waiting.get_mut(key).filter(|it| it.load == Load::Running) {
-                waiting.load = Load::Outdated;
+    /// The next look-up, if one is due and may run. `want` adds what a command needs.
+    pub fn start(&mut self, mut want: impl FnMut(&T, &mut Vec<Lookup>)) -> Option<Job> {
+        let (turn, group) = self.next_group()?;
+        self.jobs += 1;
+        let (id, mut lookups, mut started) = (JobId(self.jobs), Vec::new(), Vec::new());
+        for conversation in group {
+            // Its slot may have been closed since, and reopened.
+            let Some(waiting) = self.waiting.get_mut(&conversation).filter(|it| it.job.is_none()) else { continue };
+            let before = lookups.len();
+            waiting.commands.iter().for_each(|command| want(command, &mut lookups));
+            if turn != Turn::Alone && lookups[before..].iter().any(Lookup::is_list) {
+                lookups.truncate(before);
+                self.alone.push_back(conversation);
+            } else {
+                waiting.job = Some(id);
+                started.push(conversation);
             }
         }
-        (found, rest)
+        let unchanged = lookups.iter().map(Lookup::conversation).collect();
+        self.running.insert(id, Running { turn, waiting: started, unchanged });
+        Some(Job { id, turn, lookups })
     }
 
-    /// Drops loaded conversations that no command has used.
-    pub fn forget_loaded(&mut self) {
-        self.loaded.clear();
+    /// Repetitions take at most one of the shared connections, so that newer commands never queue behind them.
+    fn next_group(&mut self) -> Option<(Turn, Vec<ConversationId>)> {
+        let count = |turn| self.running.values().filter(|it| it.turn == turn).count();
+        let may_share = count(Turn::First) + count(Turn::Again) < SHARED_MAX;
+        if !self.alone.is_empty() && count(Turn::Alone) < ALONE_MAX {
+            Some((Turn::Alone, Vec::from_iter(self.alone.pop_front())))
+        } else if !self.again.is_empty() && may_share && count(Turn::Again) == 0 {
+            Some((Turn::Again, self.again.pop_front()?))
+        } else if !self.first.is_empty() && may_share {
+            Some((Turn::First, self.first.drain(..self.group_max.min(self.first.len())).collect()))
+        } else {
+            None
+        }
     }
 
-    /// Removes and returns the commands of closed slots, and drops their loaded conversations.
-    pub fn close(&mut self, is_closed: impl Fn(Slot) -> bool) -> Vec<T> {
-        self.loaded.retain(|key, _| !is_closed(key.slot));
-        self.not_started.retain(|key| !is_closed(key.slot));
-        self.waiting.extract_if(|key, _| is_closed(key.slot)).flat_map(|(_, it)| it.commands).collect()
+    /// Notes that a batch has a command of this conversation.
+    pub fn changes(&mut self, id: ConversationId) {
+        for running in self.running.values_mut() {
+            running.unchanged.remove(&id);
+        }
+    }
+
+    /// Ends a look-up. Returns its commands, and the conversations for which its result is valid.
+    pub fn end(&mut self, job: JobId) -> (Released<T>, HashSet<ConversationId>) {
+        let Some(Running { waiting, unchanged, .. }) = self.remove(job) else { return Default::default() };
+        let released = waiting.into_iter().filter_map(|id| Some((id, self.waiting.remove(&id)?.commands)));
+        (released.collect(), unchanged)
+    }
+
+    /// Ends a shared look-up that has timed out. Its commands go on waiting.
+    pub fn split(&mut self, job: JobId) {
+        let waiting = self.remove(job).map(|it| it.waiting).unwrap_or_default();
+        for id in &waiting {
+            self.waiting.entry(*id).and_modify(|it| it.job = None);
+        }
+        match waiting[..] {
+            [] => {}
+            [slow] => self.alone.push_back(slow),
+            _ => self.again.extend(waiting.chunks(waiting.len().div_ceil(PARTS)).map(<[_]>::to_vec)),
+        }
+    }
+
+    fn remove(&mut self, job: JobId) -> Option<Running> {
+        let mut running = self.running.remove(&job)?;
+        running.waiting.retain(|id| self.waiting.get(id).is_some_and(|it| it.job == Some(job)));
+        Some(running)
+    }
+
+    /// Removes and returns the commands of closed slots. Another owner may change their conversations, so no running
+    /// look-up stays valid.
+    pub fn close(&mut self, is_closed: impl Fn(&T) -> bool) -> Released<T> {
+        self.running.values_mut().for_each(|running| running.unchanged.clear());
+        let closed = self.waiting.extract_if(|_, it| it.commands.first().is_some_and(&is_closed));
+        closed.map(|(id, it)| (id, it.commands)).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use tertulia_shard_map::Slot;
+
     use super::*;
+    use crate::store::ConversationKey;
 
-    const COLD: ConversationKey = ConversationKey { slot: Slot::new(1), id: ConversationId::from_u128(2) };
-    const OTHER: ConversationKey = ConversationKey { slot: Slot::new(2), id: ConversationId::from_u128(4) };
+    /// A test command is the number of its conversation, and its own.
+    type Command = (u128, u32);
 
-    /// Command 1 waits for a load that is running.
-    fn loading() -> Parked<u32> {
-        let mut parked = Parked::new();
-        assert_eq!((parked.offer(COLD, 1, true), parked.start_load(9)), (None, vec![COLD]));
+    const LIST: u32 = 99;
+
+    fn id(conversation: u128) -> ConversationId {
+        ConversationId::from_u128(conversation)
+    }
+
+    fn start(parked: &mut Parked<Command>) -> Option<Job> {
+        parked.start(|&(conversation, number), lookups| {
+            let key = ConversationKey { slot: Slot::new(1), id: id(conversation) };
+            lookups.push(if number == LIST { Lookup::Everybody(key) } else { Lookup::Conversation(key) });
+        })
+    }
+
+    fn parked(conversations: impl IntoIterator<Item = u128>) -> Parked<Command> {
+        let mut parked = Parked::new(100);
+        conversations.into_iter().for_each(|it| parked.park(id(it), (it, 1)));
         parked
     }
 
-    fn must_load_itself(parked: &mut Parked<u32>) -> bool {
-        parked.take_loaded(&[COLD]).1 == [COLD]
+    #[test]
+    fn a_look_up_holds_only_its_conversations_commands_and_keeps_their_order() {
+        let mut parked = parked([1]);
+        let slow = start(&mut parked).unwrap();
+        assert_eq!([parked.offer(id(2), (2, 1)), parked.offer(id(1), (1, 2))], [Some((2, 1)), None]);
+        parked.park(id(3), (3, 1));
+        let next = start(&mut parked).unwrap();
+        assert_eq!(parked.end(next.id), (vec![(id(3), vec![(3, 1)])], [id(3)].into()));
+        assert_eq!(parked.end(slow.id).0, [(id(1), vec![(1, 1), (1, 2)])]);
     }
 
     #[test]
-    fn a_load_parks_only_its_conversations_commands_and_keeps_their_order() {
-        let mut parked = loading();
-        assert_eq!([parked.offer(OTHER, 2, false), parked.offer(COLD, 3, false)], [Some(2), None]);
-        assert_eq!(parked.offer(OTHER, 4, true), None);
-        assert_eq!(parked.end_load(&[COLD], Some(Vec::new())), [1, 3]);
-        assert_eq!(parked.start_load(9), [OTHER]);
-        assert_eq!(parked.offer(COLD, 1, true), Some(1), "that it does not exist is known too");
-        assert_eq!([must_load_itself(&mut parked), must_load_itself(&mut parked)], [false, true]);
+    fn a_slow_conversation_ends_up_alone_and_the_others_are_released() {
+        let (mut parked, mut released, mut timeouts) = (parked(0..100), 0, 0);
+        while let Some(job) = start(&mut parked) {
+            if job.turn == Turn::Alone {
+                assert_eq!(Vec::from_iter(job.lookups.iter().map(Lookup::conversation)), [id(42)]);
+            } else if job.lookups.iter().any(|it| it.conversation() == id(42)) {
+                timeouts += 1;
+                parked.split(job.id);
+            } else {
+                released += parked.end(job.id).0.len();
+            }
+        }
+        assert_eq!((released, timeouts), (99, 4));
     }
 
     #[test]
-    fn a_load_that_has_failed_or_was_overtaken_releases_its_commands_and_is_not_used() {
-        let (mut failed, mut overtaken) = (loading(), loading());
-        assert_eq!(failed.end_load(&[COLD], None), [1]);
-        assert!(must_load_itself(&mut overtaken));
-        assert_eq!(overtaken.end_load(&[COLD], Some(Vec::new())), [1]);
-        assert!(must_load_itself(&mut failed) && must_load_itself(&mut overtaken));
+    fn lists_are_read_alone_and_leave_the_shared_connections_free() {
+        let mut parked = parked([0]);
+        (1..=3).for_each(|it| parked.park(id(it), (it, LIST)));
+        let jobs = Vec::from_iter(std::iter::from_fn(|| start(&mut parked)).map(|it| (it.turn, it.lookups.len())));
+        assert_eq!(jobs, [(Turn::First, 1), (Turn::Alone, 1), (Turn::Alone, 1)]);
+        parked.park(id(4), (4, 1));
+        assert_eq!(start(&mut parked).map(|it| it.turn), Some(Turn::First));
     }
 
     #[test]
-    fn a_load_from_before_a_slot_was_closed_is_not_used() {
-        let mut parked = loading();
-        assert_eq!(parked.close(|slot| slot == COLD.slot), [1]);
-        assert_eq!(parked.offer(COLD, 2, true), None);
-        assert!(parked.end_load(&[COLD], Some(Vec::new())).is_empty());
-        assert_eq!(parked.start_load(9), [COLD]);
+    fn a_result_is_not_valid_if_a_batch_has_overtaken_it() {
+        let mut parked = parked([1, 2]);
+        let job = start(&mut parked).unwrap();
+        parked.changes(id(1));
+        let (released, valid) = parked.end(job.id);
+        assert_eq!((released.len(), valid), (2, [id(2)].into()));
+    }
+
+    #[test]
+    fn a_look_up_from_before_a_slot_was_closed_is_not_used() {
+        let mut parked = parked([1]);
+        let old = start(&mut parked).unwrap();
+        assert_eq!(parked.close(|_| true), [(id(1), vec![(1, 1)])]);
+        parked.park(id(1), (1, 2));
+        let new = start(&mut parked).unwrap();
+        assert_eq!(parked.end(old.id), Default::default());
+        assert_eq!(parked.end(new.id).0, [(id(1), vec![(1, 2)])]);
     }
 }

@@ -2,14 +2,22 @@
 
 use tertulia_wire::{
     Role,
+    audience::{VOTE_DELIVERIES_MAX, VOTE_RATE_MAX},
     client::{AudienceRight, ConversationSettings, EncryptionPolicy, HistoryAccess, RoomAudience, SettingsChange},
     cluster::{Action, Append, Authority, Refusal},
 };
 
-use super::{bans, conversation::Conversation, log::CommandContext, rights::Right};
+use super::{bans, conversation::Conversation, log::CommandContext, reactions, rights::Right};
 
 /// The audience may send as much at once as its rate allows in this time.
 const BURST_US: i64 = 1_000_000;
+
+/// The Unix times up to which a room's audience has used its rates.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct AudiencePace {
+    votes_until_us: i64,
+    others_until_us: i64,
+}
 
 impl Conversation {
     pub fn is_room(&self) -> bool {
@@ -51,21 +59,30 @@ pub(super) fn admit(context: &CommandContext<'_, '_>, append: &Append) -> Result
     Err(Refusal::NotAllowed(why.into()))
 }
 
-/// Checks `audience_rate`. Returns the room's `audience_busy_until_us` for the case that the command is committed.
-pub(super) fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<i64, Refusal> {
-    let (room, now_us) = (&*context.conversation, context.moment.now_ms * 1000);
-    let is_exempt = !room.is_from_viewer(append)
+/// Checks the audience's rates. Returns the room's pace for the case that the command is committed.
+pub(super) fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<AudiencePace, Refusal> {
+    let (mut pace, now_us) = (context.conversation.audience_pace, context.moment.now_ms * 1000);
+    let is_exempt = !context.conversation.is_from_viewer(append)
         || matches!(append.action, Action::Delete { .. })
         || append.terms.get().is_some_and(|terms| terms.held_at_ms.is_some());
-    let Some(settings) = room.settings.get().filter(|_| !is_exempt) else { return Ok(room.audience_busy_until_us) };
+    let Some(rate) = context.conversation.settings.get().filter(|_| !is_exempt).map(|it| it.audience_rate) else {
+        return Ok(pace);
+    };
+    let (busy_until_us, rate) = if reactions::votes(context, append) {
+        let readers = context.conversation.member_count + context.conversation.follower_count() as u64;
+        let most = (VOTE_DELIVERIES_MAX / readers.max(1)).min(VOTE_RATE_MAX.into());
+        (&mut pace.votes_until_us, rate.max(most as u32))
+    } else {
+        (&mut pace.others_until_us, rate)
+    };
     // A time beyond the burst is from before the clock was set back.
-    let from_us = Some(room.audience_busy_until_us).filter(|it| (now_us..=now_us + BURST_US).contains(it));
-    let until_us = from_us.unwrap_or(now_us) + 1_000_000 / i64::from(settings.audience_rate.max(1));
-    if until_us > now_us + BURST_US {
+    let from_us = Some(*busy_until_us).filter(|it| (now_us..=now_us + BURST_US).contains(it));
+    *busy_until_us = from_us.unwrap_or(now_us) + 1_000_000 / i64::from(rate.max(1));
+    if *busy_until_us > now_us + BURST_US {
         // Random, so that the writers do not all come back at once.
         return Err(Refusal::SlowMode { retry_after_ms: 1000 + ((context.moment.entropy)() % 2000) as u64 });
     }
-    Ok(until_us)
+    Ok(pace)
 }
 
 /// Checks the settings that a room would have after this change. Returns it with `encryption`, if an audience implies that.

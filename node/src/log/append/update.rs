@@ -116,6 +116,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
         (others.title, others.picture_url, others.app_data) = (None, None, None);
         (others.locked, others.hidden_until_message, others.belongs_to) = (None, None, None);
         (others.encrypted, others.encryption, others.team) = (None, None, None);
+        (others.reactions, others.reaction_list) = (None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed(

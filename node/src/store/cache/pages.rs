@@ -157,7 +157,7 @@ impl Pages {
 }
 
 async fn judge(at: At<'_>, read: &HistoryRead, page: &Page) -> Result<PageCheck, StoreError> {
-    Ok(match at.store.view(at.slot, at.epoch, read, page.reacted()).await? {
+    Ok(match at.store.view(at.slot, at.epoch, read, &page.reacted()).await? {
         Some((view, own)) => page.seen(read.range, view, &own),
         None => PageCheck::MayNotRead,
     })
@@ -214,13 +214,10 @@ impl Page {
             && self.events.windows(2).all(|pair| pair[0].seq.get().checked_add(1) == Some(pair[1].seq.get()))
     }
 
-    /// The seqs of the first and last messages that have reactions, or an empty range if none has.
-    fn reacted(&self) -> (Seq, Seq) {
+    /// The seqs of the messages that have reactions.
+    fn reacted(&self) -> Vec<Seq> {
         let has_some = |event: &&EventRecord| event.since.as_ref().is_some_and(|since| !since.reactions.is_empty());
-        let mut with = self.events.iter().filter(has_some).map(|event| event.seq);
-        let first = with.next();
-        let last = with.next_back().or(first);
-        first.zip(last).unwrap_or((Seq::new(1), Seq::ZERO))
+        self.events.iter().filter(has_some).map(|event| event.seq).collect()
     }
 
     /// Checks the page against the reader's view, and trims it to what the reader may see.

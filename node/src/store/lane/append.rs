@@ -1,7 +1,7 @@
 //! The append path's group commit, which writes a whole batch in one round trip.
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, UserId};
-use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
+use tertulia_wire::{EventKind, EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
 
 use super::{JournalStep, LaneConnection, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
@@ -81,6 +81,16 @@ pub struct WrittenReaction {
     pub change: tertulia_wire::ReactionChange,
 }
 
+/// A poll that has got its first vote, or was closed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct WrittenPoll {
+    pub slot: Slot,
+    pub conversation: ConversationId,
+    pub seq: Seq,
+    /// `None` if its counts are no longer a result.
+    pub is_closed: Option<bool>,
+}
+
 /// The new state of a member's watermarks and block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenStanding {
@@ -116,6 +126,7 @@ pub struct AppendBatch {
     pub members: Vec<WrittenMember>,
     pub events: Vec<NewEvent>,
     pub reactions: Vec<WrittenReaction>,
+    pub polls: Vec<WrittenPoll>,
     pub standings: Vec<WrittenStanding>,
     /// The conversations in which one of `standings` blocks or unblocks.
     pub block_changes: Vec<ConversationId>,
@@ -142,8 +153,14 @@ impl AppendBatch {
         self.members.iter().filter(|it| it.follows_until_ms.is_some())
     }
 
-    pub(super) fn changes_access(&self) -> bool {
-        !self.pasts.is_empty() || self.followers().next().is_some()
+    /// A deleted message can leave edits and reactions for retention's sweeper to empty.
+    pub fn deletions(&self) -> impl Iterator<Item = &NewEvent> {
+        let is_deletion = |kind: EventKind| kind.behind_shadow().unwrap_or(kind) == EventKind::Delete;
+        self.events.iter().filter(move |event| event.record.target.is_some() && is_deletion(event.record.kind))
+    }
+
+    pub(super) fn has_rare_parts(&self) -> bool {
+        !self.pasts.is_empty() || !self.polls.is_empty() || self.followers().next().is_some()
     }
 
     /// Whether the batch has only plain messages, so that [`MESSAGES`] can write it.
@@ -154,6 +171,7 @@ impl AppendBatch {
             members,
             events,
             reactions,
+            polls: _,
             standings,
             block_changes: _,
             journal,
@@ -266,7 +284,7 @@ impl LaneConnection {
             &collect(added, |s| column(s.standing.read_seq.get())),
             &collect(added, |s| column(s.standing.read_message_no.get())),
         ];
-        if !batch.expiries.is_empty() || batch.changes_access() {
+        if !batch.expiries.is_empty() || batch.has_rare_parts() {
             // Boxed, so that this rare path does not enlarge the future of every batch.
             return Box::pin(self.append_expiring(batch, &params)).await;
         }

@@ -26,8 +26,8 @@ use tokio_postgres::{Row, Statement, ToStatement, types::ToSql};
 use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, idle::LaneClient, slot_column};
 use crate::errors;
 pub use append::{
-    AppendBatch, DIRECT, GROUP, NewEvent, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
-    WrittenStanding,
+    AppendBatch, DIRECT, GROUP, NewEvent, WrittenConversation, WrittenKind, WrittenMember, WrittenPoll,
+    WrittenReaction, WrittenStanding,
 };
 pub use fold::FoldBatch;
 pub use journal::{JOURNAL_ROW_MARKS, JournalStep};
@@ -71,6 +71,9 @@ impl LaneId {
 
     /// The lane that empties and deletes what has expired.
     pub const RETENTION: Self = Self(1008);
+
+    /// The backfill of older slots.
+    pub const BACKFILL: Self = Self(1010);
 
     /// The lane that keeps scheduled messages.
     pub const SCHEDULE: Self = Self(1003);

@@ -1,4 +1,4 @@
-//! Commits members' history access, followers, bans, and deletions of conversations, in the statement of their batch.
+//! Commits members' history access, followers, bans, polls and deletions of conversations, in the statement of their batch.
 
 use std::sync::OnceLock;
 
@@ -33,7 +33,7 @@ pub enum PastChange {
 }
 
 impl LaneConnection {
-    /// Commits a batch that changes access. `of_batch` are the parameters of `statement`, which must be the same in
+    /// Commits a batch that has any of those. `of_batch` are the parameters of `statement`, which must be the same in
     /// every call.
     pub(super) async fn append_with_past(
         &mut self,
@@ -58,7 +58,7 @@ impl LaneConnection {
             }
         }
         let followers = Vec::from_iter(batch.followers());
-        let params: [&(dyn ToSql + Sync); 18] = [
+        let params: [&(dyn ToSql + Sync); 22] = [
             &collect(&bans, |it| it.0),
             &collect(&bans, |it| it.1),
             &collect(&bans, |it| it.2),
@@ -77,12 +77,19 @@ impl LaneConnection {
             &collect(&followers, |it| conversation_column(it.conversation)),
             &collect(&followers, |it| user_column(it.user)),
             &collect(&followers, |it| it.follows_until_ms),
+            &collect(&batch.polls, |it| slot_column(it.slot)),
+            &collect(&batch.polls, |it| conversation_column(it.conversation)),
+            &collect(&batch.polls, |it| column(it.seq.get())),
+            &collect(&batch.polls, |it| it.is_closed),
         ];
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
             // Bans are written first, because deleting a conversation must lift all of them.
-            let [bans, past, followers] = [0..6, 6..14, 14..18].map(|range| places[range].join(","));
-            format!("{statement}, commit_lockable_bans({bans}), commit_past({past}), commit_followers({followers})")
+            let [bans, past, followers, polls] = [0..6, 6..14, 14..18, 18..22].map(|range| places[range].join(","));
+            format!(
+                "{statement}, commit_lockable_bans({bans}), commit_past({past}), commit_followers({followers}), \
+                 commit_polls({polls})"
+            )
         });
         self.ask(whole, &[of_batch, &params].concat()).await.map(drop)
     }

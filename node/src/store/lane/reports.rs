@@ -44,7 +44,7 @@ pub struct Filing {
 #[derive(Debug)]
 pub enum Filed {
     Report(NewReport),
-    Removal { since_ms: i64 },
+    Removal { since_ms: i64, by: Option<UserId> },
 }
 
 #[derive(Debug)]
@@ -103,9 +103,13 @@ impl LaneConnection {
         now_ms: i64,
         filing: &Filing,
     ) -> Result<Result<(), Refusal>, StoreError> {
-        let (report, since_ms, most) = match &filing.what {
-            Filed::Report(report) => (Some(report), None, i64::from(REPORTS_OPEN_MAX)),
-            Filed::Removal { since_ms } => (None, Some(*since_ms), REMOVALS_RUNNING_MAX),
+        let (report, reason, since_ms, most) = match &filing.what {
+            Filed::Report(report) => {
+                (Some(report), Some(report.reason.as_str().to_owned()), None, i64::from(REPORTS_OPEN_MAX))
+            }
+            Filed::Removal { since_ms, by } => {
+                (None, by.map(|it| user_column(it).to_string()), Some(*since_ms), REMOVALS_RUNNING_MAX)
+            }
         };
         let messages = report.map(|it| collect(&it.evidence.messages, |message| encode_evidence(message).to_vec()));
         let params: [&(dyn ToSql + Sync); 15] = [
@@ -115,7 +119,7 @@ impl LaneConnection {
             &report.map_or(Some(filing.user), |it| it.subject).map(user_column),
             &filing.conversation.map(conversation_column),
             &report.and_then(|it| it.message).map(event_column),
-            &report.map(|it| it.reason.as_str()),
+            &reason,
             &report.is_some_and(|it| it.verified),
             &filing.payload_hash,
             &report.and_then(|it| it.comment.as_deref()),

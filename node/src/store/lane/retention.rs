@@ -138,13 +138,13 @@ impl LaneConnection {
             &collect(expiries, |it| it.read_at_ms),
         ];
         let params = [of_batch, &params].concat();
-        if batch.changes_access() {
+        if batch.has_rare_parts() {
             return self.append_with_past(batch, &APPEND, &params).await;
         }
         self.ask(APPEND.as_str(), &params).await.map(drop)
     }
 
-    async fn ask_for_slot(
+    pub(in crate::store) async fn ask_for_slot(
         &mut self,
         sql: &'static str,
         (slot, epoch): (Slot, Epoch),

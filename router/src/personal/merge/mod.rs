@@ -13,21 +13,23 @@ mod schedule;
 use anyhow::{Context as _, bail, ensure};
 use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     Open,
     audit::{Act, Actor, Outcome},
     cluster::{
-        AfterSave, FollowAction, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord, PushPreferences,
-        SetNotifications,
+        AfterSave, COUNTS, FollowAction, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord,
+        PushPreferences, Refusal, SetNotifications, Withdrawal,
         call::{self, Request},
+        server_temp_id,
     },
+    poll::Tally,
     sanctions::{Sanction, SanctionChange, SanctionStep},
 };
 use tokio::time::sleep;
 
 use self::rules::{Account, refusal_reason};
-use super::{Attempt, LEASE_MS, PermanentFailure};
+use super::{Attempt, LEASE_MS, PermanentFailure, erase::withdrawal};
 
 /// A committed merge of one account into another, which is being carried out.
 struct Merge<'a> {
@@ -137,6 +139,9 @@ impl Merge<'_> {
                 if involvement.joined_seq.is_some() {
                     self.hand_over(involvement.conversation, &read).await?;
                 }
+                if involvement.has_events && context.calls.map()?.level() >= COUNTS {
+                    self.drop_second_votes(involvement.conversation).await?;
+                }
             }
             attempt.searched(done + 1, slots.len());
         }
@@ -144,6 +149,26 @@ impl Merge<'_> {
         self.move_scheduled().await?;
         // Repeat this, for a sanction that was being imposed during the first pass.
         self.carry_sanctions().await
+    }
+
+    /// One person has one vote: that of `into`, in the polls in which both have voted.
+    async fn drop_second_votes(&self, conversation: ConversationId) -> anyhow::Result<()> {
+        let (calls, mut next) = (&self.attempt.context.calls, Some(Seq::ZERO));
+        while let Some(after) = next {
+            let (events, up_to, has_more) = calls.log_page(conversation, self.from, after).await?;
+            for event in events.iter().filter(|it| Tally::of(&it.body).is_some()) {
+                let temp_id = server_temp_id(format_args!("merged:{}", event.id));
+                let Some(append) = withdrawal(event, temp_id, Withdrawal::Merge(self.into)) else { continue };
+                match self.ask(Key::Conversation(conversation), append).await {
+                    Err(error) if !matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {
+                        return Err(error);
+                    }
+                    _ => {}
+                }
+            }
+            next = has_more.then_some(up_to);
+        }
+        Ok(())
     }
 
     async fn ask<R: Request>(&self, key: Key, request: R) -> anyhow::Result<R::Answer> {

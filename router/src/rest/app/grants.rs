@@ -6,7 +6,7 @@ use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::{
     client::{ErrorCode, UnixMs},
-    cluster::{FollowAction, GrantChange, Refusal, call},
+    cluster::{FollowAction, GrantChange, Refusal},
 };
 use utoipa::ToSchema;
 
@@ -41,7 +41,7 @@ pub async fn grant_room_as_app(
     if until_ms <= at_ms {
         return Err(Problem::new(ErrorCode::BadRequest, "`expires_at_ms` is in the past"));
     }
-    ask.steps().ask(Key::Conversation(room), call::rooms::Rules { room }).await.map_err(room_problem)?;
+    ask.steps().rules_for(room, Vec::new()).await.map_err(room_problem)?;
     if user.to_u128() == 0 || ask.profile(user).await?.is_some_and(|it| it.disabled) {
         return Err(Problem::new(ErrorCode::Forbidden, "this user cannot sign in"));
     }

@@ -127,7 +127,7 @@ pub async fn remove_messages_as_app(
     body.validate()?;
     let NewRemoval { temp_id, conversation_id: conversation, since_ms } = body;
     let since_ms = since_ms.unwrap_or_default().checked_or_zero("since_ms")?;
-    let remove = Remove { user: path.user_id, temp_id, conversation, since_ms };
+    let remove = Remove { user: path.user_id, temp_id, conversation, since_ms, by: None };
     Ok((StatusCode::ACCEPTED, Json(ask(&app, remove).await?)))
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
-    client::{CommandId, ErrorCode, ErrorReply, Reply},
+    client::{CommandId, ErrorCode, ErrorReply, Reply, RoomQuery},
     cluster::Refusal,
 };
 
@@ -23,16 +23,16 @@ impl Core {
         &mut self,
         id: Option<CommandId>,
         kind: &'static str,
-        room: ConversationId,
+        query: &RoomQuery,
         now: Now,
         effects: &mut Vec<Effect>,
     ) {
         if self.refuses_more(id, effects) {
             return;
         }
-        match self.new_seat(room) {
+        match self.new_seat(query.conversation_id) {
             Ok(seat) => {
-                let job = Job::WatchRoom(self.shared.rooms.watch(&seat));
+                let job = Job::WatchRoom(self.shared.rooms.watch(&seat, query.totals));
                 self.seats.push(seat);
                 self.query(id, kind, ReplyContext::WatchRoom, job, now, effects);
             }

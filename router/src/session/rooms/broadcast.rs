@@ -1,6 +1,9 @@
 //! A room's push, which is encoded once for all its viewers.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeSet, HashMap},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -8,8 +11,8 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::{
     EventRecord,
-    client::{Event, Format, Profile, Push, RoomFile, RoomPage, RoomUpdate},
-    cluster::{Reader, RoomRules},
+    client::{Event, Format, PinnedMessages, Profile, Push, RoomFile, RoomPage, RoomUpdate},
+    cluster::{HistoryEvents, Reader, RoomRules},
 };
 use tokio::time::{Instant, timeout};
 
@@ -24,22 +27,35 @@ const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) struct Broadcast<'a> {
     shared: &'a Shared,
     push: Push,
-    /// The events that only their senders see, by their index.
-    shadowed: Vec<(usize, EventRecord)>,
+    /// The events that only their senders get: shadowed ones, of which the others get a stand-in, and folded votes.
+    own: HashMap<UserId, Vec<EventRecord>>,
     json: Option<Bytes>,
     message_pack: Option<Bytes>,
 }
 
+/// The events of a page or an update.
+#[derive(Default)]
+pub(super) struct Contents {
+    pub events: Vec<EventRecord>,
+    pub pinned: Option<HistoryEvents>,
+    /// They go only to their senders.
+    pub votes: Vec<EventRecord>,
+}
+
 impl<'a> Broadcast<'a> {
     /// Completes a page or an update with these events, their senders and their files.
-    pub async fn new(shared: &'a Shared, rules: &RoomRules, mut push: Push, records: Vec<EventRecord>) -> Self {
-        if let Push::RoomPage(RoomPage { events, users, files, .. })
-        | Push::RoomUpdate(RoomUpdate { events, users, files, .. }) = &mut push
+    pub async fn new(shared: &'a Shared, rules: &RoomRules, mut push: Push, contents: Contents) -> Self {
+        let Contents { events: records, pinned: pins, votes } = contents;
+        let shown = |records: &[EventRecord]| Vec::from_iter(records.iter().map(|record| event(shared, record)));
+        if let Push::RoomPage(RoomPage { events, pinned, users, files, .. })
+        | Push::RoomUpdate(RoomUpdate { events, pinned, users, files, .. }) = &mut push
         {
-            *events = records.iter().map(|record| event(shared, record)).collect();
-            *users = senders(shared, &records).await;
+            *events = shown(&records);
+            *pinned = pins.as_ref().map(|it| PinnedMessages::new(shown(&it.events), it.last_seq));
+            *users = senders(shared, &records, pins.as_ref().map_or(&[], |it| &it.events)).await;
             if rules.admit_visitors() {
-                *files = events.iter().flat_map(|event| links(shared, event)).collect();
+                let all = events.iter().chain(pinned.iter().flat_map(|it| &it.events));
+                *files = all.flat_map(|event| links(shared, event)).collect();
             }
         }
         shared.moderation.pictures().hide_in_push(&mut push);
@@ -47,13 +63,16 @@ impl<'a> Broadcast<'a> {
         if !missing.is_empty() {
             let _fetched_or_not = timeout(LOOK_UP_TIMEOUT, shared.routes.fetch_texts(&missing, None)).await;
         }
-        let shadowed = records.into_iter().enumerate().filter(|(_, it)| it.kind.behind_shadow().is_some()).collect();
-        Self { shared, push, shadowed, json: missing.is_empty().then_some(json), message_pack: None }
+        let mut own: HashMap<UserId, Vec<EventRecord>> = HashMap::new();
+        for record in records.into_iter().filter(|it| it.kind.behind_shadow().is_some()).chain(votes) {
+            own.entry(record.sender).or_default().push(record);
+        }
+        Self { shared, push, own, json: missing.is_empty().then_some(json), message_pack: None }
     }
 
     pub fn envelope(&mut self, viewer: Option<UserId>, format: Format) -> Bytes {
-        if let Some(sender) = viewer.filter(|user| self.shadowed.iter().any(|(_, it)| it.sender == *user)) {
-            return encoded_push(format, &self.revealed_to(sender));
+        if let Some(own) = viewer.and_then(|user| self.own.get(&user)) {
+            return encoded_push(format, &self.with_own(own));
         }
         let kept = match format {
             Format::Json => &mut self.json,
@@ -62,12 +81,15 @@ impl<'a> Broadcast<'a> {
         kept.get_or_insert_with(|| encoded_push(format, &self.push)).clone()
     }
 
-    fn revealed_to(&self, sender: UserId) -> Push {
+    fn with_own(&self, own: &[EventRecord]) -> Push {
         let mut push = self.push.clone();
         if let Push::RoomPage(RoomPage { events, .. }) | Push::RoomUpdate(RoomUpdate { events, .. }) = &mut push {
-            for (index, mut record) in self.shadowed.iter().cloned() {
-                record.reveal(Reader::Viewer(sender));
-                events[index] = event(self.shared, &record);
+            for mut record in own.iter().cloned() {
+                record.reveal(Reader::Viewer(record.sender));
+                match events.binary_search_by_key(&record.seq, |it| it.seq) {
+                    Ok(index) => events[index] = event(self.shared, &record),
+                    Err(index) => events.insert(index, event(self.shared, &record)),
+                }
             }
         }
         push
@@ -81,8 +103,10 @@ fn event(shared: &Shared, record: &EventRecord) -> Event {
 }
 
 /// Only names and pictures, because viewers may be strangers to the senders.
-async fn senders(shared: &Shared, records: &[EventRecord]) -> Vec<Profile> {
-    let users = BTreeSet::from_iter(records.iter().filter(|it| it.kind.behind_shadow().is_none()).map(|it| it.sender));
+async fn senders(shared: &Shared, records: &[EventRecord], pinned: &[EventRecord]) -> Vec<Profile> {
+    let users = BTreeSet::from_iter(
+        records.iter().chain(pinned).filter(|it| it.kind.behind_shadow().is_none()).map(|it| it.sender),
+    );
     let deadline = Instant::now() + LOOK_UP_TIMEOUT;
     let found = join_all(users.into_iter().map(|user| shared.routes.profile(user, deadline, None))).await;
     let records = found.into_iter().flatten().flatten();

@@ -11,16 +11,18 @@ use tertulia_shard_map::Seq;
 use tertulia_wire::{
     EventKind, EventRecord,
     client::{Push, RoomPage, RoomUpdate},
-    cluster::{LivePush, Refusal, RoomRules, RoomTotals, call::rooms},
+    cluster::{HistoryEvents, LivePush, Refusal, RoomRules, RoomTotals, call::rooms},
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::{
     Input, Room,
-    broadcast::Broadcast,
+    broadcast::{Broadcast, Contents},
+    extras,
     position::Position,
     subscriptions::{RENEW_EVERY, subscribe},
     viewers::{Viewer, Viewers},
+    votes::{Folded, fold},
 };
 use crate::{
     commands::{Failure, Steps},
@@ -35,6 +37,8 @@ const TURN_MAX: Duration = Duration::from_secs(2);
 const PAGE_EVERY: Duration = Duration::from_millis(500);
 /// Reading the rules also shows whether an event is missing of which the owner's memory knows nothing.
 const RULES_EVERY: Duration = Duration::from_secs(60);
+/// For a viewer who takes no totals, more votes than this are larger than a new page.
+const UNFOLDED_VOTES_MAX: usize = 50;
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) struct Driver {
@@ -106,17 +110,23 @@ impl Driver {
         self.position.check_timeout(now);
         let hearts = totals.map_or(0, |totals| self.take_totals(totals, now));
         let has_new_rules = events.iter().any(|it| it.kind.is_of_groups() || it.kind == EventKind::Updated);
+        let mut pinned = None;
         if !self.position.is_lost() && (has_new_rules || self.rules_due <= now) {
             let read = self.read_rules(&events).await;
             if read.is_err() && !events.is_empty() {
                 self.position = Position::default();
             }
-            read?;
+            pinned = read?;
         }
         if self.position.is_lost() {
             self.viewers.reset_all();
-        } else if !events.is_empty() || !live.is_empty() || hearts > 0 || self.count() != self.pushed_count {
-            self.push_update(events, live, hearts).await;
+        } else if !events.is_empty()
+            || pinned.is_some()
+            || !live.is_empty()
+            || hearts > 0
+            || self.count() != self.pushed_count
+        {
+            self.push_update((events, pinned), live, hearts).await;
         }
         if self.page_due <= Instant::now() && self.viewers.want_page() {
             self.push_page().await?;
@@ -155,7 +165,8 @@ impl Driver {
         }
     }
 
-    async fn read_rules(&mut self, events: &[EventRecord]) -> Result<(), Failure> {
+    /// Returns the messages that these events have pinned.
+    async fn read_rules(&mut self, events: &[EventRecord]) -> Result<Option<HistoryEvents>, Failure> {
         let room = self.room.id;
         let rules = steps(&self.shared).ask(Key::Conversation(room), rooms::Rules { room }).await?;
         self.position.ends_at(rules.last_seq, Instant::now());
@@ -165,7 +176,8 @@ impl Driver {
                 self.members_changed_at = event.seq;
             }
         }
-        self.enforce(rules, Seq::ZERO).await
+        self.enforce(rules, Seq::ZERO).await?;
+        extras::messages(&steps(&self.shared), room, extras::pinned_by(events)).await
     }
 
     /// Removes the viewers who must not get the next update, or a page that ends at `page_seq`.
@@ -178,7 +190,12 @@ impl Driver {
         Ok(())
     }
 
-    async fn push_update(&mut self, events: Vec<EventRecord>, live: Vec<LivePush>, hearts: u64) {
+    async fn push_update(
+        &mut self,
+        (events, pinned): (Vec<EventRecord>, Option<HistoryEvents>),
+        live: Vec<LivePush>,
+        hearts: u64,
+    ) {
         let Some(rules) = &self.rules else { return };
         self.pushed_count = self.count();
         let mut update = RoomUpdate::new(self.room.id, self.pushed_count, hearts);
@@ -188,7 +205,21 @@ impl Driver {
                 LivePush::Delta(delta) | LivePush::NamedDelta(delta) => update.deltas.push(delta),
             }
         }
-        self.viewers.push_update(Broadcast::new(&self.shared, rules, Push::RoomUpdate(update), events).await).await;
+        let Folded { votes, others, totals } = fold(&events);
+        let has_votes = !votes.is_empty();
+        let gets_each = |viewer: &Viewer| has_votes && !viewer.wants_totals;
+        if votes.len() > UNFOLDED_VOTES_MAX {
+            self.viewers.reset("votes", gets_each);
+        } else if self.viewers.any(gets_each) {
+            let contents = Contents { events, pinned: pinned.clone(), votes: Vec::new() };
+            let each = Broadcast::new(&self.shared, rules, Push::RoomUpdate(update.clone()), contents).await;
+            self.viewers.push_update(each, gets_each).await;
+        }
+        update.totals = totals;
+        let folded =
+            Broadcast::new(&self.shared, rules, Push::RoomUpdate(update), Contents { events: others, pinned, votes })
+                .await;
+        self.viewers.push_update(folded, |viewer| !gets_each(viewer)).await;
     }
 
     async fn push_page(&mut self) -> Result<(), Failure> {
@@ -205,7 +236,16 @@ impl Driver {
         let Some(rules) = self.rules.as_ref().filter(|_| self.viewers.want_page()) else { return Ok(()) };
         let mut page = RoomPage::new(room, rules.name.clone(), rules.settings.value(), read.last_seq);
         (page.has_more, page.viewers) = (read.has_more, self.count());
-        self.viewers.push_page(Broadcast::new(&self.shared, rules, Push::RoomPage(page), read.events).await).await;
+        let (steps, mut pins) = (steps(&self.shared), extras::pins(rules));
+        pins.retain(|seq| read.events.iter().all(|it| it.seq != *seq));
+        let pinned = extras::messages(&steps, room, pins).await?;
+        let polls = extras::polls(pinned.iter().flat_map(|it| &it.events).chain(read.events.iter().rev()));
+        let empty = RoomUpdate::new(room, page.viewers, 0);
+        let own_votes = extras::own_votes(&steps, &empty, &polls, self.viewers.voters_without_page()).await?;
+        let contents = Contents { events: read.events, pinned, votes: Vec::new() };
+        self.viewers
+            .push_page(Broadcast::new(&self.shared, rules, Push::RoomPage(page), contents).await, &own_votes)
+            .await;
         Ok(())
     }
 }

@@ -5,10 +5,12 @@
 
 mod broadcast;
 mod driver;
+mod extras;
 mod position;
 mod seat;
 mod subscriptions;
 mod viewers;
+mod votes;
 mod watch;
 
 use std::{collections::HashMap, mem, sync::Arc};
@@ -17,6 +19,7 @@ use parking_lot::Mutex;
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
     EventRecord,
+    audience::VOTE_RATE_MAX,
     cluster::{LivePush, PushItem, RoomTotals},
 };
 use tokio::{sync::Notify, task::JoinSet};
@@ -30,6 +33,8 @@ use super::Shared;
 const WAITING_BYTES_MAX: usize = 192 * 1024;
 /// The estimated size of an item apart from its content.
 const ITEM_BYTES: usize = 256;
+/// Votes are folded, so more of them can wait: those of the longest turn, if each replaces another, twice over.
+const WAITING_VOTES_MAX: usize = 8 * VOTE_RATE_MAX as usize;
 
 /// The rooms that this router's sessions watch. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
@@ -57,6 +62,7 @@ struct Input {
     events: Vec<EventRecord>,
     live: Vec<LivePush>,
     bytes: usize,
+    votes: usize,
     totals: Option<RoomTotals>,
 }
 
@@ -99,6 +105,10 @@ impl Rooms {
     pub(super) fn received(&self, room: ConversationId, item: PushItem) {
         let Some(room) = self.0.open.lock().get(&room).cloned() else { return };
         room.add_input(|input| match item {
+            PushItem::Event(event) if input.votes < WAITING_VOTES_MAX && votes::total_of(&event).is_some() => {
+                input.votes += 1;
+                input.events.push(event);
+            }
             PushItem::Event(event) if input.bytes < WAITING_BYTES_MAX => {
                 input.bytes += ITEM_BYTES + event.body.len();
                 input.events.push(event);

@@ -1,6 +1,7 @@
 //! A room's viewers on this router: who stays, and who gets which push.
 
 use std::{
+    collections::HashMap,
     mem, slice,
     sync::{Arc, Weak},
 };
@@ -10,7 +11,7 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     EventRecord,
-    client::{Push, RoomEnded},
+    client::{Push, RoomEnded, RoomUpdate},
     cluster::RoomRules,
     decode_group,
 };
@@ -34,6 +35,7 @@ pub(super) struct Viewer {
     pub member_at: Option<Seq>,
     /// Whether they have got a page, and every update since.
     pub has_page: bool,
+    pub wants_totals: bool,
 }
 
 /// Dropping it refuses the viewer.
@@ -130,37 +132,54 @@ impl Viewers {
     }
 
     pub fn reset_all(&mut self) {
-        let count = self.present.iter_mut().map(|it| u64::from(mem::take(&mut it.has_page))).sum();
-        metrics::counter!(ROOM_RESETS, "reason" => "gap").increment(count);
+        self.reset("gap", |_| true);
+    }
+
+    /// Gives these viewers a new page in place of the next update.
+    pub fn reset(&mut self, reason: &'static str, is_meant: impl Fn(&Viewer) -> bool) {
+        let meant = self.present.iter_mut().filter(|it| is_meant(it));
+        let count = meant.map(|it| u64::from(mem::take(&mut it.has_page))).sum();
+        metrics::counter!(ROOM_RESETS, "reason" => reason).increment(count);
+    }
+
+    pub fn any(&self, is_meant: impl Fn(&Viewer) -> bool) -> bool {
+        self.present.iter().any(|it| it.has_page && is_meant(it))
+    }
+
+    /// The users whose own votes must follow the next page.
+    pub fn voters_without_page(&self) -> Vec<UserId> {
+        self.present.iter().filter(|it| !it.has_page && it.wants_totals).filter_map(|it| it.user).collect()
     }
 
     pub fn take_hearts(&self) -> u64 {
         self.present.iter().filter_map(|it| it.seat.upgrade()).map(|seat| seat.take_hearts()).sum()
     }
 
-    pub async fn push_page(&mut self, mut page: Broadcast<'_>) {
+    /// `own_votes` has the update that follows the page for each user who has voted.
+    pub async fn push_page(&mut self, mut page: Broadcast<'_>, own_votes: &HashMap<UserId, RoomUpdate>) {
         let mut step = Step::default();
         for viewer in &mut self.present {
             if viewer.wants_page() {
                 viewer.has_page = true;
-                push(viewer, &mut page, &mut step).await;
+                viewer.queue.push_of_room(page.envelope(viewer.user, viewer.queue.format));
+                if let Some(update) = viewer.user.and_then(|user| own_votes.get(&user)).filter(|_| viewer.wants_totals)
+                {
+                    viewer.queue.push_of_room(encoded_push(viewer.queue.format, &Push::RoomUpdate(update.clone())));
+                }
+                step.wake(slice::from_ref(&viewer.queue)).await;
             }
         }
     }
 
-    pub async fn push_update(&mut self, mut update: Broadcast<'_>) {
+    pub async fn push_update(&mut self, mut update: Broadcast<'_>, is_meant: impl Fn(&Viewer) -> bool) {
         let mut step = Step::default();
-        for viewer in &mut self.present {
+        for viewer in self.present.iter_mut().filter(|it| is_meant(it)) {
             if viewer.has_page && viewer.queue.takes_rooms() {
-                push(viewer, &mut update, &mut step).await;
+                viewer.queue.push_of_room(update.envelope(viewer.user, viewer.queue.format));
+                step.wake(slice::from_ref(&viewer.queue)).await;
             } else if mem::take(&mut viewer.has_page) {
                 metrics::counter!(ROOM_RESETS, "reason" => "slow").increment(1);
             }
         }
     }
-}
-
-async fn push(viewer: &Viewer, broadcast: &mut Broadcast<'_>, step: &mut Step) {
-    viewer.queue.push_of_room(broadcast.envelope(viewer.user, viewer.queue.format));
-    step.wake(slice::from_ref(&viewer.queue)).await;
 }

@@ -24,11 +24,12 @@ use crate::{
 pub struct RoomWatch {
     rooms: Rooms,
     seat: Weak<Seat>,
+    wants_totals: bool,
 }
 
 impl Rooms {
-    pub fn watch(&self, seat: &Arc<Seat>) -> RoomWatch {
-        RoomWatch { rooms: self.clone(), seat: Arc::downgrade(seat) }
+    pub fn watch(&self, seat: &Arc<Seat>, wants_totals: bool) -> RoomWatch {
+        RoomWatch { rooms: self.clone(), seat: Arc::downgrade(seat), wants_totals }
     }
 }
 
@@ -40,7 +41,9 @@ impl RoomWatch {
         if let Some(key) = LimitKey::read(reader).filter(|key| limits.counts(*key)) {
             limits.admit(key).await.map_err(Failure::Limited)?;
         }
-        let mut viewer = Viewer { seat: self.seat.clone(), queue, user, member_at: None, has_page: false };
+        let Self { wants_totals, .. } = self;
+        let mut viewer =
+            Viewer { seat: self.seat.clone(), queue, user, member_at: None, has_page: false, wants_totals };
         if self.enter(steps, room, viewer.clone()).await? {
             return Ok(());
         }

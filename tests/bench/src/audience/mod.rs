@@ -1,7 +1,9 @@
-//! A live room: visitors arrive and watch, while users write without joining. The same visitors can subscribe at NATS.
+//! A live room: viewers arrive, watch and vote, while users write without joining. The same visitors can subscribe at NATS.
 
 mod nats;
 mod nodes;
+mod poll;
+pub mod reactions;
 mod report;
 mod visitor;
 mod writers;
@@ -16,13 +18,14 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use tertulia_bench::processes::{Kind, Processes, kernel_kib};
-use tertulia_shard_map::ConversationId;
+use tertulia_shard_map::{ConversationId, EventId};
 use tokio::time::sleep;
 
 pub use self::visitor::Visitors;
 use self::{
     nodes::Nodes,
-    report::{AudienceReport, Phase, Recovery},
+    poll::Results,
+    report::{AudienceReport, Phase, Recovery, Voting},
     visitor::Watched,
     writers::Writers,
 };
@@ -49,11 +52,21 @@ pub struct AudienceOptions {
     /// With --watch: the room's messages a second.
     #[arg(long, value_name = "PER_SECOND", default_value_t = 10, requires = "watch", value_parser = clap::value_parser!(u32).range(1..=100))]
     messages: u32,
+    /// With --watch: the share of the viewers who are users, and not visitors.
+    #[arg(long, value_name = "PERCENT", default_value_t = 0, requires = "watch", value_parser = clap::value_parser!(u32).range(..=100))]
+    signed_in: u32,
+    /// With --signed-in: these users vote in the pinned poll within --seconds, and every screen must end with the exact result.
+    #[arg(long, requires = "signed_in")]
+    vote: bool,
+    /// N users react to one message of a room. Then it compares the CPU time of a further reaction with that to a new message. It needs an
+    /// API key in `TERTULIA_API_KEY`.
+    #[arg(long, value_name = "N", conflicts_with_all = ["watch", "idle", "profile", "reads", "room", "members", "rate"])]
+    pub reactions: Option<u32>,
     /// With --watch: at the end, kill the room's owner and then the first router, and see how soon all are back.
     #[arg(long, requires = "watch", requires = "nodes")]
     kill: bool,
     /// With --watch: use the NATS server at this address instead of the cluster.
-    #[arg(long, value_name = "HOST:PORT", requires = "watch", conflicts_with_all = ["rate", "kill", "nodes"])]
+    #[arg(long, value_name = "HOST:PORT", requires = "watch", conflicts_with_all = ["rate", "kill", "nodes", "signed_in"])]
     nats: Option<SocketAddr>,
     /// With --watch: a node's id and admin address, for its metrics; repeat it.
     #[arg(long = "node", value_name = "ID=HOST:PORT", value_parser = nodes::parse)]
@@ -68,11 +81,12 @@ pub struct AudienceOptions {
 pub struct Plan {
     source: Source,
     arrive: Duration,
+    signed_in_percent: u32,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 enum Source {
-    Room { id: ConversationId, token: String, routers: Vec<SocketAddr> },
+    Room { id: ConversationId, poll: EventId, token: String, routers: Vec<SocketAddr> },
     Nats(SocketAddr),
 }
 
@@ -112,11 +126,16 @@ impl Run<'_> {
         let audience = &self.options.audience;
         let (servers_kib, slabs_kib) = (self.servers_kib()?, kernel_kib()?);
         let arrive = Duration::from_secs(audience.arrive);
-        self.holders.order(&Order::Watch(Plan { source, arrive }))?;
+        self.holders.order(&Order::Watch(Plan { source, arrive, signed_in_percent: audience.signed_in }))?;
         let arriving = self.phase(arrive).await?;
         let (arrived, _) = self.wait_until_current().await?;
         let late = self.take_watched()?;
+        let began = Instant::now();
+        if audience.vote {
+            self.holders.order(&Order::Vote { within: self.options.duration() })?;
+        }
         let watching = self.phase(self.options.duration()).await?;
+        let voting = if audience.vote { Some(self.wait_for_result(began).await?) } else { None };
 
         let each = |before: u64, after: u64| after.saturating_sub(before) as f64 / f64::from(self.visitors);
         let server_kb_per_visitor = round(each(servers_kib, self.servers_kib()?));
@@ -140,6 +159,7 @@ impl Run<'_> {
             kernel_kb_per_visitor,
             arriving,
             watching,
+            voting,
             recoveries,
         })
     }
@@ -156,6 +176,19 @@ impl Run<'_> {
         sleep(time.saturating_sub(began.elapsed())).await;
         let (watched, cpu_after) = (self.take_watched()?, self.processes.cpu()?);
         Phase::new(began.elapsed(), &watched, [&cpu, &cpu_after], self.nodes.work().await.since(&work), others)
+    }
+
+    /// Waits until every screen shows the votes of all users.
+    async fn wait_for_result(&mut self, began: Instant) -> anyhow::Result<Voting> {
+        loop {
+            let results =
+                self.holders.ask::<Results>(&Order::CountResults)?.into_iter().fold(Results::default(), Results::add);
+            let (voters, exact) = (results.voters(), results.exact());
+            if exact == self.visitors || began.elapsed() > CURRENT_LIMIT {
+                return Ok(Voting { voters, exact, seconds: round(began.elapsed().as_secs_f64()) });
+            }
+            sleep(POLL_EVERY).await;
+        }
     }
 
     async fn recover_from(&mut self, process: String) -> anyhow::Result<Recovery> {

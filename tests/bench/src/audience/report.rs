@@ -12,7 +12,7 @@ use crate::{
     report::{LoadReport, Percentiles, cpu_each, round},
 };
 
-const SERVERS: [Kind; 6] = [Kind::Router, Kind::Node, Kind::Server, Kind::Postgres, Kind::Redis, Kind::Peer];
+pub const SERVERS: [Kind; 6] = [Kind::Router, Kind::Node, Kind::Server, Kind::Postgres, Kind::Redis, Kind::Peer];
 
 #[derive(Debug, Serialize)]
 pub struct AudienceReport {
@@ -27,7 +27,17 @@ pub struct AudienceReport {
     pub kernel_kb_per_visitor: f64,
     pub arriving: Phase,
     pub watching: Phase,
+    pub voting: Option<Voting>,
     pub recoveries: Vec<Recovery>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Voting {
+    pub voters: u32,
+    /// The screens that show the exact result,
+    pub exact: u32,
+    /// and how long after the first vote they did.
+    pub seconds: f64,
 }
 
 #[derive(Debug, Serialize)]
@@ -95,17 +105,25 @@ impl AudienceReport {
     pub fn verdict(&self) -> Verdict {
         let faults = self.gaps + self.disconnections + self.arriving.others_faults + self.watching.others_faults;
         let have_recovered = self.recoveries.iter().all(|it| it.back == self.visitors && it.gaps == 0);
-        if self.complete == self.visitors && faults == 0 && have_recovered { Verdict::Kept } else { Verdict::Broken }
+        let is_exact = self.voting.as_ref().is_none_or(|it| it.exact == self.visitors);
+        if self.complete == self.visitors && faults == 0 && have_recovered && is_exact {
+            Verdict::Kept
+        } else {
+            Verdict::Broken
+        }
     }
 }
 
 impl fmt::Display for AudienceReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { visitors, messages_per_s, complete, gaps, resets, disconnections, .. } = self;
-        writeln!(f, "{visitors} visitors, {messages_per_s} messages a second")?;
+        writeln!(f, "{visitors} viewers, {messages_per_s} messages a second")?;
         writeln!(f, "  complete {complete}   gaps {gaps}   resets {resets}   disconnections {disconnections}")?;
         writeln!(f, "  KB each: servers {}   kernel {}", self.server_kb_per_visitor, self.kernel_kb_per_visitor)?;
         write!(f, "arriving, {}watching, {}", self.arriving, self.watching)?;
+        if let Some(Voting { voters, exact, seconds }) = self.voting {
+            writeln!(f, "{voters} have voted: {exact} screens have the exact result after {seconds} s")?;
+        }
         for Recovery { killed, back, seconds, gaps, work } in &self.recoveries {
             writeln!(f, "{killed} is killed: {back} are back after {seconds} s   gaps {gaps}   {work}")?;
         }

@@ -1,16 +1,25 @@
-//! The visitors of one process. They connect, watch and reconnect as the TypeScript client does.
+//! The viewers of one process. They connect, watch, vote and reconnect as the TypeScript client does.
 
 use std::{cell::RefCell, convert::Infallible, io, net::SocketAddr, rc::Rc, time::Duration};
 
 use anyhow::ensure;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
-use tertulia_bench::connection::{Receive, Session, retry_after};
-use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{Command, ConversationQuery, Format};
+use tertulia_bench::connection::{Receive, Session, SignIn, retry_after};
+use tertulia_shard_map::{ConversationId, EventId};
+use tertulia_wire::{
+    ReactionChange,
+    client::{Command, ConversationQuery, Format, ReactToMessage, RoomQuery},
+};
 use tokio::{task::JoinSet, time::sleep};
 
-use super::{Plan, Source, nats::Nats, now_us, writers::stamps};
+use super::{
+    Plan, Source,
+    nats::Nats,
+    now_us,
+    poll::{Counts, OPTIONS, Results, Screen},
+    writers::stamps,
+};
 
 /// The client's backoff: anything up to a limit that doubles with each attempt.
 const BACKOFF_FIRST: Duration = Duration::from_millis(400);
@@ -56,21 +65,57 @@ struct Tally {
     /// The visitors who have a message from after that time.
     current: u32,
     failures: u64,
+    chosen: Counts,
+    screens: Vec<Screen>,
+    /// From when, and within what time, the users vote.
+    voting_us: Option<(u64, u64)>,
 }
 
 impl Visitors {
     pub fn new() -> anyhow::Result<Self> {
         let (watched, latencies_us) = (Watched::default(), Histogram::new_with_bounds(1, 600_000_000, 2)?);
-        let tally = Tally { watched, latencies_us, expected_after_us: u64::MAX, current: 0, failures: 0 };
+        let tally = Tally {
+            watched,
+            latencies_us,
+            expected_after_us: u64::MAX,
+            current: 0,
+            failures: 0,
+            chosen: Counts::default(),
+            screens: Vec::new(),
+            voting_us: None,
+        };
         Ok(Self { tasks: JoinSet::new(), tally: Rc::new(RefCell::new(tally)) })
     }
 
-    pub fn arrive(&mut self, Plan { source, arrive }: Plan, router: SocketAddr, count: u32) {
-        let source = Rc::new(source);
+    pub async fn arrive(&mut self, plan: Plan, router: SocketAddr, count: u32) -> anyhow::Result<()> {
+        let (source, run, mut users) = (Rc::new(plan.source), rand::random::<u32>(), Vec::new());
+        let mut sign_in = if plan.signed_in_percent > 0 { Some(SignIn::connect(router).await?) } else { None };
         for number in 0..count {
-            let visitor = Visitor { tally: self.tally.clone(), last: None, current_at_us: 0, attempts: 0 };
-            self.tasks.spawn_local(visitor.live(source.clone(), router, arrive * number / count));
+            let user = match sign_in.as_mut().filter(|_| number % 100 < plan.signed_in_percent) {
+                Some(sign_in) => Some(User::new(sign_in.sign_in(&format!("viewer-{run:08x}-{number}")).await?.token)),
+                None => None,
+            };
+            users.push(user);
         }
+        let tally = &mut *self.tally.borrow_mut();
+        for (user, number) in users.into_iter().zip(0..) {
+            user.iter().for_each(|it| tally.chosen[it.option] += 1);
+            let screen = tally.screens.len();
+            tally.screens.push(Screen::default());
+            let visitor =
+                Visitor { tally: self.tally.clone(), user, screen, last: None, current_at_us: 0, attempts: 0 };
+            self.tasks.spawn_local(visitor.live(source.clone(), router, plan.arrive * number / count));
+        }
+        Ok(())
+    }
+
+    pub fn vote(&self, within: Duration) {
+        self.tally.borrow_mut().voting_us = Some((now_us(), within.as_micros() as u64));
+    }
+
+    pub fn results(&self) -> Results {
+        let tally = self.tally.borrow();
+        Results::new(tally.chosen, &tally.screens)
     }
 
     pub fn take(&self) -> Watched {
@@ -91,8 +136,40 @@ impl Visitors {
     }
 }
 
+struct User {
+    token: String,
+    option: usize,
+    /// When in the time for voting they do, from 0 to 1.
+    turn: f64,
+    /// No vote is sent before this time.
+    not_before_us: u64,
+}
+
+impl User {
+    fn new(token: String) -> Self {
+        Self { token, option: rand::random_range(0..OPTIONS.len()), turn: rand::random(), not_before_us: 0 }
+    }
+
+    /// Whether to send the vote now. One that this frame refuses is sent again when the server asks for.
+    fn votes(&mut self, frame: &str, (from_us, within_us): (u64, u64), now_us: u64) -> bool {
+        if let Some((_, rest)) = frame.split_once(r#""type":"error""#) {
+            let wait_ms =
+                rest.split_once(r#""retry_after_ms":"#).and_then(|it| it.1.split([',', '}']).next()?.parse().ok());
+            self.not_before_us = now_us + 1000 * wait_ms.unwrap_or(BACKOFF_FIRST.as_millis() as u64);
+        }
+        let is_due = now_us >= self.not_before_us.max(from_us + (within_us as f64 * self.turn) as u64);
+        if is_due {
+            self.not_before_us = u64::MAX;
+        }
+        is_due
+    }
+}
+
 struct Visitor {
     tally: Rc<RefCell<Tally>>,
+    user: Option<User>,
+    /// Its place in the tally's screens.
+    screen: usize,
     /// The number of the newest message of this session.
     last: Option<u64>,
     /// The last `expected_after_us` for which it was counted.
@@ -112,10 +189,10 @@ impl Visitor {
             sleep(wait).await;
             self.last = None;
             let Err(error) = match &*source {
-                Source::Room { id, token, routers } => {
+                Source::Room { id, poll, token, routers } => {
                     // After the first attempt, as a load balancer would choose.
                     let next = routers[rand::random_range(0..routers.len())];
-                    self.watch(std::mem::replace(&mut router, next), token, *id).await
+                    self.watch(std::mem::replace(&mut router, next), token, (*id, *poll)).await
                 }
                 Source::Nats(address) => self.subscribe(*address).await,
             };
@@ -136,11 +213,17 @@ impl Visitor {
         }
     }
 
-    async fn watch(&mut self, router: SocketAddr, token: &str, room: ConversationId) -> anyhow::Result<Infallible> {
+    async fn watch(
+        &mut self,
+        router: SocketAddr,
+        token: &str,
+        (room, poll): (ConversationId, EventId),
+    ) -> anyhow::Result<Infallible> {
+        let token = self.user.as_ref().map_or(token, |it| &it.token);
         let mut session = Box::pin(Session::open_as(router, Format::Json, token, Receive::Usual)).await?;
         self.attempts = 0;
         let room = ConversationQuery { conversation_id: room };
-        session.send(&Command::WatchRoom(room.clone())).await?;
+        session.send(&Command::WatchRoom(RoomQuery::new(room.conversation_id, true))).await?;
         let (mut has_page, mut heart_at_us) = (false, now_us() + rand::random_range(0..HEART_EVERY_US));
         loop {
             let frame = session.receive_frame().await?;
@@ -148,6 +231,7 @@ impl Visitor {
             self.tally.borrow_mut().watched.bytes += text.len() as u64;
             ensure!(has_page || !text.contains(r#""type":"error""#), "{text:.200}");
             for envelope in text.split(r#""type":"room:"#).skip(1) {
+                self.tally.borrow_mut().screens[self.screen].take(envelope);
                 if envelope.starts_with("page") {
                     self.tally.borrow_mut().watched.resets += u64::from(has_page);
                     (has_page, self.last) = (true, None);
@@ -156,6 +240,15 @@ impl Visitor {
                     ensure!(!envelope.starts_with("ended"), "the watch has ended");
                     self.take(envelope, Delivery::Live, now_us);
                 }
+            }
+            let voting_us = self.tally.borrow().voting_us;
+            if let Some((user, voting_us)) = self.user.as_mut().zip(voting_us)
+                && user.votes(text, voting_us, now_us)
+            {
+                let emoji = OPTIONS[user.option].to_owned();
+                let vote =
+                    ReactToMessage::new(room.conversation_id, poll, "vote".to_owned(), emoji, ReactionChange::Add);
+                session.send(&Command::React(vote)).await?;
             }
             if has_page && heart_at_us <= now_us {
                 heart_at_us += HEART_EVERY_US;

@@ -3,14 +3,17 @@
 use std::{net::SocketAddr, time::Duration};
 
 use anyhow::{Context as _, ensure};
+use reqwest::Method;
 use serde_json::{Value, json};
 use tertulia_bench::{connection::SignIn, ctl::Ctl};
+use tertulia_shard_map::ConversationId;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
-use super::{Source, nats::Nats, now_us};
+use super::{Source, nats::Nats, now_us, poll};
 use crate::Options;
 
 const WRITERS: usize = 50;
+const PAGE_MESSAGES: usize = 50;
 /// Begins each text, and occurs nowhere else in a push.
 const MARK: char = '~';
 /// With the stamp, a text has about 60 bytes.
@@ -41,6 +44,7 @@ pub enum Writers {
 pub struct Rest {
     http: reqwest::Client,
     routers: Vec<SocketAddr>,
+    key: String,
 }
 
 impl Writers {
@@ -48,26 +52,25 @@ impl Writers {
         Nats::connect(address).await.map(Self::Nats)
     }
 
-    /// Creates a room that all users may write to.
+    /// Creates a room with a pinned poll, which is older than the room's page.
     pub async fn of_room(options: &Options) -> anyhow::Result<(Self, Source)> {
-        let key = std::env::var("TERTULIA_API_KEY").context("--watch needs an API key in TERTULIA_API_KEY")?;
         let ctl = Ctl::new(options.audience.config.clone().context("--watch needs --config")?)?;
-        let http = reqwest::Client::builder().no_proxy().timeout(REQUEST_LIMIT).build()?;
-        let (rest, run) = (Rest { http, routers: options.routers.clone() }, rand::random::<u32>());
-        let settings = json!({
-            "audience": "users", "audience_may": "write", "audience_rate": 2 * options.audience.messages.max(10),
-            "visitors": true, "history": "all", "app_owned": true,
-        });
-        let room = json!({ "temp_id": format!("live-{run:08x}"), "name": "Live", "settings": settings });
-        let created = rest.post(&key, "/v1/app/conversations", &room).await?;
-        let id = serde_json::from_value(created["message"]["conversation_id"].clone())?;
+        let rest = Rest::new(options)?;
+        let id = rest.create_room(json!({ "audience_rate": 2 * options.audience.messages.max(10) })).await?;
+        let messages = format!("/conversations/{id}/messages");
+        let poll = serde_json::from_value(rest.as_app(&messages, &poll::message()).await?["message"]["id"].take())?;
+        let pin = json!({ "temp_id": "pin", "change": { "pin": poll } });
+        rest.request(Method::PATCH, &rest.key, &format!("/v1/app/conversations/{id}/settings"), &pin).await?;
+        for number in 0..PAGE_MESSAGES {
+            rest.as_app(&messages, &json!({ "temp_id": number.to_string(), "content": WORDS })).await?;
+        }
         let token = ctl.run(&["token", "--room", &format!("{id}")]).await?.trim().to_owned();
         let (mut sign_in, mut tokens) = (SignIn::connect(options.routers[0]).await?, Vec::new());
         for writer in 0..WRITERS {
-            tokens.push(sign_in.sign_in(&format!("fan-{run:08x}-{writer}")).await?.token);
+            tokens.push(sign_in.sign_in(&format!("fan-{id}-{writer}")).await?.token);
         }
         let path = format!("/v1/conversations/{id}/messages");
-        Ok((Self::Room { rest, path, tokens }, Source::Room { id, token, routers: options.routers.clone() }))
+        Ok((Self::Room { rest, path, tokens }, Source::Room { id, poll, token, routers: options.routers.clone() }))
     }
 
     /// Ends only with an error. A message that is due while another one waits for its ack is sent late, and further ones are skipped.
@@ -94,12 +97,36 @@ impl Writers {
 }
 
 impl Rest {
+    pub fn new(options: &Options) -> anyhow::Result<Self> {
+        let key = std::env::var("TERTULIA_API_KEY").context("a room needs an API key in TERTULIA_API_KEY")?;
+        let http = reqwest::Client::builder().no_proxy().timeout(REQUEST_LIMIT).build()?;
+        Ok(Self { http, routers: options.routers.clone(), key })
+    }
+
+    /// A room that visitors watch and all users write to.
+    pub async fn create_room(&self, mut settings: Value) -> anyhow::Result<ConversationId> {
+        (settings["audience"], settings["audience_may"], settings["history"]) =
+            ("users".into(), "write".into(), "all".into());
+        (settings["visitors"], settings["app_owned"]) = (true.into(), true.into());
+        let room =
+            json!({ "temp_id": format!("live-{:08x}", rand::random::<u32>()), "name": "Live", "settings": settings });
+        Ok(serde_json::from_value(self.as_app("/conversations", &room).await?["message"]["conversation_id"].take())?)
+    }
+
+    pub async fn as_app(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
+        self.post(&self.key, &format!("/v1/app{path}"), body).await
+    }
+
+    pub async fn post(&self, token: &str, path: &str, body: &Value) -> anyhow::Result<Value> {
+        self.request(Method::POST, token, path, body).await
+    }
+
     /// Repeats the request, on any router, until it succeeds or is refused for good.
-    async fn post(&self, token: &str, path: &str, body: &Value) -> anyhow::Result<Value> {
+    async fn request(&self, method: Method, token: &str, path: &str, body: &Value) -> anyhow::Result<Value> {
         let end = Instant::now() + WRITE_LIMIT;
         loop {
             let router = self.routers[rand::random_range(0..self.routers.len())];
-            let request = self.http.post(format!("http://{router}{path}")).bearer_auth(token);
+            let request = self.http.request(method.clone(), format!("http://{router}{path}")).bearer_auth(token);
             let request = request.header("content-type", "application/json").body(body.to_string());
             let failure = match async { request.send().await?.bytes().await }.await {
                 Ok(bytes) => {

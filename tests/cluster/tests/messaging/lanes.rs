@@ -1,13 +1,16 @@
 //! What a lane does apart from its commits: it keeps a journal of marks, and loads conversations.
 
 use futures_util::future::join_all;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_test_support::{
     Cluster, Member,
     actor::{Actor, Transport},
     eventually,
 };
+use tertulia_wire::client::Reply;
+
+use crate::fixtures::commands::{once, send};
 
 const READERS: usize = 40;
 
@@ -101,6 +104,48 @@ async fn a_slow_load_of_one_conversation_does_not_delay_another() {
     let (first, ()) = tokio::join!(bea.send(cai, "1", "not loaded"), meanwhile);
     assert_eq!(first.seq, Seq::new(1));
     cluster.assert_no_errors();
+}
+
+/// The view makes the look-up of one conversation's reactions wait for a lock, as a slow disk would.
+const HOLD_REACTIONS: &str = "ALTER TABLE reaction RENAME TO reaction_rows; \
+    CREATE FUNCTION passes(id uuid) RETURNS boolean LANGUAGE plpgsql STABLE AS $$ BEGIN \
+        IF id = '{held}' THEN PERFORM pg_advisory_xact_lock_shared(1); END IF; RETURN true; END $$; \
+    CREATE VIEW reaction AS SELECT * FROM reaction_rows WHERE passes(conversation_id); SELECT pg_advisory_lock(1)";
+
+#[tokio::test]
+async fn a_held_look_up_delays_only_its_own_conversation_and_keeps_its_order() {
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false).start().await;
+    let (mut ana, mut others, group) = gather(&cluster).await;
+    let message = ana.send_in(group, "1", "popular").await.id;
+    let react = |emoji| once("dm:react", group, json!({ "message_id": message, "emoji": emoji }));
+    ana.make(react("👍")).await;
+    let peer = others[0].user();
+    let mut firsts = Vec::new();
+    for other in &mut others[1..] {
+        firsts.push(other.send(peer, "1", "before the restart").await);
+    }
+    cluster.restart(Member::Node(1)).await;
+
+    let (locker, sql) = (cluster.sql(1).await, cluster.sql(1).await);
+    locker.batch_execute(&HOLD_REACTIONS.replace("{held}", &format!("{:032x}", group.to_u128()))).await.unwrap();
+    let mut anas = cluster.connect(1, "ana").await;
+    let held = [anas.begin(&react("🎉")).await, anas.begin(&send(group, json!({ "content": "after it" }))).await];
+    let waiting = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'advisory' AND now() - query_start > '150 ms'";
+    let is_held = async || sql.query(waiting, &[]).await.unwrap().first().map(drop);
+    eventually("the look-up to wait", is_held).await;
+    // None of these conversations is cached, and each edit needs a look-up like the one that waits.
+    join_all(others[1..].iter_mut().zip(&firsts).map(async |(other, first)| {
+        other.send(peer, "2", "passes").await;
+        other.make(once("dm:edit", first.conversation_id, json!({ "message_id": first.id, "content": "too" }))).await;
+    }))
+    .await;
+    let in_group = format!("SELECT 1 FROM event WHERE conversation_id = '{:032x}'", group.to_u128());
+    assert_eq!(sql.query(&in_group, &[]).await.unwrap().len(), 3, "the group's commands still wait");
+
+    locker.batch_execute("BEGIN; SELECT pg_advisory_unlock(1); DROP VIEW reaction; ALTER TABLE reaction_rows RENAME TO reaction; COMMIT").await.unwrap();
+    for (id, seq) in held.into_iter().zip(4..) {
+        assert!(matches!(anas.reply(id).await, Reply::Ack(ack) if ack.message.seq == Seq::new(seq)));
+    }
 }
 
 #[tokio::test]

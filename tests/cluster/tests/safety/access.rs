@@ -5,13 +5,15 @@
 //! `docs/reference/access.md`.
 //!
 //! `teams` adds the column of another team. `fields` and `field_claims` check the page's table of what others see, and `write_only`
-//! the responses to the back end's writes. `rooms` has the table and the rules for a room's audience.
+//! the responses to the back end's writes. `rooms` has the table and the rules for a room's audience. `growth` checks
+//! that no operation costs more as its data grows.
 
 mod attempt;
 mod callers;
 mod field_claims;
 mod fields;
 mod fixtures;
+mod growth;
 mod limits;
 mod operations;
 mod page;

@@ -19,6 +19,7 @@ use std::{
 
 use serde_json::{Value, json};
 
+pub use self::transport::REST_REMEMBERS;
 use self::{
     names::Names,
     rooms::Watch,

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// REST uses what it has read of a user for this long, however slow the machine is.
-const REST_REMEMBERS: Duration = Duration::from_secs(1);
+pub const REST_REMEMBERS: Duration = Duration::from_secs(1);
 
 pub type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 pub type Reply = Result<Value, Refusal>;

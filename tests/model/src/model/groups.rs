@@ -128,7 +128,9 @@ impl Model {
 
     pub(super) fn leave(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.append(actor, chat)?;
-        self.refuse_if(chat.is_direct() || self.follows(chat, actor.user), "forbidden");
+        // That is refused, and yet ends the following.
+        defined(!self.follows(chat, actor.user))?;
+        self.refuse_if(chat.is_direct(), "forbidden");
         self.chats.get_mut(&chat).map(|group| group.part(&[actor.user]))
     }
 

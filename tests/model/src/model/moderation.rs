@@ -92,6 +92,10 @@ impl Model {
         let (doomed, now) = (self.select(|it| it.actor.user == user && it.is_live() && is_covered(it.chat)), self.now);
         self.account(user).removals.insert(now, doomed.len() as u64);
         doomed.into_iter().for_each(|no| self.empty(no, |it| it.is_deleted = true));
+        let covered = self.messages.values_mut().filter(|it| it.is_live() && is_covered(it.chat));
+        for reaction in covered.flat_map(|it| it.reactions.values_mut()).filter(|it| it.by == user && !it.is_shadowed) {
+            reaction.taken_back_at.get_or_insert(now);
+        }
         Some(())
     }
 }

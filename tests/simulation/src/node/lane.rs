@@ -9,7 +9,7 @@ use std::{
 
 use tertulia_node::{
     log::append::{
-        Committed, Cursors, Decision, Details, Draft, Due, Journal, JournalSettings, Log, Moment, Request,
+        Committed, Cursors, Decision, Details, Draft, Due, Journal, JournalSettings, Log, Lookup, Moment, Request,
         answer_duplicate, appended,
     },
     store::{AppendBatch, Consumer, TakenSlot, UnwrittenMarks, entry::LogEntry},
@@ -410,17 +410,23 @@ impl World {
 
 /// Everything that deciding these commands needs from the store. Read before the batch is written, so it may be stale.
 fn look_up(log: &mut Log, unwritten: &UnwrittenMarks, pairs: &[(Slot, &Request)], store: &Store) -> Details {
-    for key in log.missing(pairs.iter().copied()) {
-        if let Some(mut stored) = store.partition(key.slot).and_then(|partition| partition.conversation(key.id)) {
-            let ahead = unwritten.of_conversations([(key.slot, key.id)]);
-            stored.members.iter_mut().for_each(|member| ahead.apply(key.id, member));
-            log.load(key.slot, stored);
-        }
-    }
-    let mut details = Details::default();
-    for key in log.wanted(pairs.iter().copied()).positions {
-        if let Some(partition) = store.partition(key.slot) {
-            partition.position(key, &mut details);
+    let (mut details, mut lookups) = (Details::default(), Vec::new());
+    log.make_room();
+    for &(slot, request) in pairs {
+        log.want(slot, request, &details, &mut lookups);
+        while let Some(lookup) = lookups.pop() {
+            let partition = store.partition(slot);
+            match lookup {
+                Lookup::Conversation(key) => {
+                    let Some(mut stored) = partition.and_then(|it| it.conversation(key.id)) else { continue };
+                    let ahead = unwritten.of_conversations([(slot, key.id)]);
+                    stored.members.iter_mut().for_each(|member| ahead.apply(key.id, member));
+                    log.load(slot, stored);
+                    log.want(slot, request, &details, &mut lookups);
+                }
+                Lookup::Position(key) => partition.into_iter().for_each(|it| it.position(key, &mut details)),
+                _ => {}
+            }
         }
     }
     details

@@ -151,6 +151,7 @@ impl Partition {
             StoredPosition { seq, message_no, kind: record.kind, sender: record.sender }
         });
         Some(StoredConversation {
+            ban_count: 0,
             followers: None,
             id,
             kind: it.kind.clone(),

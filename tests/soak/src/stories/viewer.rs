@@ -6,7 +6,7 @@ use anyhow::bail;
 use serde_json::{Value, json};
 use tertulia_bench::connection::{Receive, Session};
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_wire::client::{Command, ConversationQuery, Event, Format, Outbound, Push, Reply};
+use tertulia_wire::client::{Command, Event, Format, Outbound, Push, Reply, RoomQuery};
 use tokio::task::{JoinHandle, spawn_local};
 
 use super::api::Api;
@@ -64,7 +64,7 @@ impl Drop for Viewer {
 
 async fn watch(api: &Api, token: &str, room: ConversationId, screen: &RefCell<Screen>) -> anyhow::Result<Infallible> {
     let mut session = Session::open_as(api.any_router(), Format::Json, token, Receive::Usual).await?;
-    session.send(&Command::WatchRoom(ConversationQuery { conversation_id: room })).await?;
+    session.send(&Command::WatchRoom(RoomQuery::new(room, false))).await?;
     loop {
         for outbound in session.receive().await? {
             match outbound {

@@ -249,7 +249,7 @@ impl Cluster {
 
     // --- inside ---
 
-    fn log_path(&self, member: Member) -> PathBuf {
+    pub fn log_path(&self, member: Member) -> PathBuf {
         self.folder.join("log").join(format!("{member}.log"))
     }
 

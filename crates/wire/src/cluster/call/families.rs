@@ -397,6 +397,14 @@ pub mod rooms {
             /// In order of their ids.
             Followers { room: ConversationId, after: Option<UserId>, limit: u32 } -> RoomAnswer::Followers(Vec<UserId>)
                 => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+            /// The rules, with only those of the bans that are of these ids.
+            RulesFor { room: ConversationId, ids: Vec<UserId> } -> RoomAnswer::Rules(RoomRules)
+                => { from: ROUTERS | NODES, level: COUNTS, rate: None, users: [] }
+            /// The messages at these positions that are not deleted, as far as they fit in a room's page. The last one goes first.
+            Messages { room: ConversationId, seqs: Vec<Seq> } -> RoomAnswer::Messages(HistoryEvents)
+                => { from: ROUTERS, level: COUNTS, rate: None, users: [] }
+            Votes { room: ConversationId, polls: Vec<Seq>, users: Vec<UserId> } -> RoomAnswer::Votes(Vec<Vote>)
+                => { from: ROUTERS, level: COUNTS, rate: None, users: [] }
         }
     }
 }

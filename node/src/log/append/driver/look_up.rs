@@ -1,163 +1,152 @@
-//! Loads the state that a batch needs and the lane has not cached.
+//! Gets what commands need from the store, while the lane commits those of other conversations.
 
-use std::collections::HashMap;
+use std::collections::HashSet;
 
-use futures_util::future::try_join4;
-use tertulia_shard_map::MessageNo;
+use tertulia_shard_map::{ConversationId, Slot};
 use tertulia_wire::cluster::Refusal;
 
 use super::Committer;
 use crate::{
-    log::append::{Details, Log, Lookups, Request, backlog::Command, import::Past},
-    store::{ConversationKey, DuplicateKey, StoreError, StoredConversation, StoredMember, StoredTarget},
+    log::append::{
+        Details, Request,
+        backlog::Command,
+        found::Found,
+        import::Past,
+        parked::{Job, JobId, Released, Turn},
+    },
+    store::StoreError,
 };
 
-/// The result of loading conversations for parked commands.
-pub(super) type Loaded = (Vec<ConversationKey>, Result<Vec<StoredConversation>, StoreError>);
+pub(super) struct LookedUp {
+    job: JobId,
+    turn: Turn,
+    result: Result<Found, StoreError>,
+}
+
+/// The commands of the next batch.
+pub(super) struct Ready {
+    pub commands: Vec<Command>,
+    /// Whether they may lack something, which the lane must then look up itself. The commands of a failed batch must be retried
+    /// together, and an import has many conversations.
+    pub may_lack: bool,
+}
 
 impl Committer {
-    /// The backlog's next batch, without the commands whose conversations have to be loaded first.
-    pub(super) fn take_ready(&mut self) -> Vec<Command> {
-        let may_park = !self.backlog.is_retrying();
-        let ready = |command: Command| {
+    /// The backlog's next batch, without the commands that wait for a look-up.
+    pub(super) fn take_ready(&mut self) -> Ready {
+        self.log.make_room();
+        let is_retry = self.backlog.is_retrying();
+        let mut ready = Ready { commands: Vec::new(), may_lack: is_retry };
+        let (mut lookups, mut next, mut are_next) = (Vec::new(), Vec::new(), HashSet::new());
+        for command in self.backlog.take() {
             if matches!(command.request, Request::Import(_)) {
-                return Some(command);
+                ready.may_lack = true;
+                ready.commands.push(command);
+                continue;
             }
-            let key = ConversationKey { slot: command.slot, id: command.request.conversation() };
-            self.parked.offer(key, command, may_park && !self.log.has(key.id))
-        };
-        let commands = self.backlog.take().into_iter().filter_map(ready).collect();
-        self.start_load();
-        commands
+            let id = command.request.conversation();
+            let Some(command) = self.parked.offer(id, command) else { continue };
+            if are_next.contains(&id) {
+                next.push(command);
+                continue;
+            }
+            lookups.clear();
+            self.log.want(command.slot, &command.request, &self.details, &mut lookups);
+            if lookups.is_empty() || is_retry {
+                ready.commands.push(command);
+            } else if ready.commands.iter().any(|it| it.request.conversation() == id) {
+                // Its look-up must see what this batch writes.
+                are_next.insert(id);
+                next.push(command);
+            } else {
+                self.backlog.pause(id);
+                self.parked.park(id, command);
+            }
+        }
+        self.backlog.back(next);
+        ready
     }
 
-    fn start_load(&mut self) {
-        let keys = if self.loads.is_empty() { self.parked.start_load(self.batch_max) } else { Vec::new() };
-        if !keys.is_empty() {
-            let store = self.lane.store().clone();
-            self.loads.spawn(async move {
-                let stored = store.load_conversations(&keys).await;
-                (keys, stored)
-            });
+    pub(super) fn start_look_ups(&mut self) {
+        let (log, details) = (&mut self.log, &self.details);
+        while let Some(job) = self.parked.start(|it, lookups| log.want(it.slot, &it.request, details, lookups)) {
+            let Job { id: job, turn, lookups } = job;
+            let store = if turn == Turn::Alone { self.lane.store().clone() } else { self.lane.store().quick() };
+            self.look_ups.spawn(async move { LookedUp { job, turn, result: Found::look_up(&store, lookups).await } });
         }
     }
 
-    pub(super) fn release(&mut self, (keys, stored): Loaded) {
-        match stored {
-            Ok(stored) => self.backlog.back(self.parked.end_load(&keys, Some(stored))),
+    pub(super) fn release(&mut self, LookedUp { job, turn, result }: LookedUp) {
+        match result {
+            Ok(found) => {
+                let (released, valid) = self.parked.end(job);
+                found.apply(&mut self.log, &mut self.details, |id| valid.contains(&id));
+                self.resume(released);
+            }
+            Err(error) if turn != Turn::Alone && error.is_cancelled() => self.parked.split(job),
             Err(error) => {
-                let commands = self.parked.end_load(&keys, None);
-                self.failed_to_load(commands, &error);
+                for (id, commands) in self.parked.end(job).0 {
+                    self.details.forget(id);
+                    self.backlog.resume(id, Vec::new());
+                    commands.into_iter().for_each(|command| self.answer(command, Err(Refusal::StoreUnavailable)));
+                }
+                self.lane.store().warn("failed to load conversations", &error);
             }
         }
-        self.start_load();
+        self.start_look_ups();
     }
 
-    pub(super) fn failed_to_load(&self, commands: Vec<Command>, error: &StoreError) {
-        self.lane.store().warn("failed to load conversations", error);
-        for command in commands {
-            self.answer(command, Err(Refusal::StoreUnavailable));
-        }
+    fn resume(&mut self, released: Released<Command>) {
+        released.into_iter().rev().for_each(|(id, commands)| self.backlog.resume(id, commands));
     }
 
-    async fn load(&mut self, keys: &[ConversationKey]) -> Result<Vec<StoredConversation>, StoreError> {
-        let (mut stored, rest) = self.parked.take_loaded(keys);
-        if !rest.is_empty() {
-            stored.extend(self.lane.store().load_conversations(&rest).await?);
-        }
-        Ok(stored)
+    /// Returns the parked commands of these slots to the backlog, and forgets all that was looked up.
+    pub(super) fn unpark(&mut self, is_closed: impl Fn(Slot) -> bool) {
+        self.details = Details::default();
+        let released = self.parked.close(|command| is_closed(command.slot));
+        self.resume(released);
     }
 
-    /// Everything that deciding these commands needs from the store.
-    pub(super) async fn look_up(&mut self, commands: &[Command]) -> Result<Details, StoreError> {
-        let mut details = Details::default();
+    /// Looks up what these commands still lack, while the lane waits.
+    pub(super) async fn look_up(&mut self, commands: &[Command]) -> Result<(), StoreError> {
         let (mut pairs, mut imported) = (Vec::with_capacity(commands.len()), Vec::new());
         for Command { slot, request, .. } in commands {
             if let Request::Import(import) = request {
-                details.past = Past::look_up(self.lane.store(), import).await?;
-                imported.extend(details.past.requests(import).into_iter().map(|request| (*slot, request)));
+                self.details.past = Past::look_up(self.lane.store(), import).await?;
+                imported.extend(self.details.past.requests(import).into_iter().map(|request| (*slot, request)));
             } else {
                 pairs.push((*slot, request));
             }
         }
         pairs.extend(imported.iter().map(|(slot, request)| (*slot, request)));
-        let missing = self.log.missing(pairs.iter().copied());
-        if !missing.is_empty() {
-            let stored = self.load(&missing).await?;
-            let slots: HashMap<_, _> = missing.iter().map(|key| (key.id, key.slot)).collect();
-            for conversation in stored {
-                self.log.load(slots[&conversation.id], conversation);
+        loop {
+            let mut lookups = Vec::new();
+            pairs.iter().for_each(|(slot, request)| self.log.want(*slot, request, &self.details, &mut lookups));
+            if lookups.is_empty() {
+                return Ok(());
             }
+            Found::look_up(self.lane.store(), lookups).await?.apply(&mut self.log, &mut self.details, |_| true);
         }
-        let plain = self.log.missing_pairs(pairs.iter().copied());
-        if !plain.is_empty() {
-            let keys = Vec::from_iter(plain.keys().copied());
-            let stored = self.load(&keys).await?;
-            self.log.load_pairs(plain, stored);
-        }
-        let wanted = self.log.wanted(pairs.iter().copied());
-        let store = self.lane.store();
-        if !wanted.is_empty() {
-            let (targets, bodies) = (store.load_targets(&wanted.targets), store.load_bodies(&wanted.bodies));
-            let (members, positions) = (store.load_members(&wanted.members), store.load_positions(&wanted.positions));
-            let (targets, bodies, members, positions) = try_join4(targets, bodies, members, positions).await?;
-            for (key, body) in wanted.bodies.iter().zip(bodies) {
-                details.set_body(key.conversation, key.message, body.unwrap_or_default());
-            }
-            self.note(wanted, targets, members, positions, &mut details);
-        }
-        let answers = self.log.wanted_answers(pairs.iter().copied());
-        if !answers.is_empty() {
-            let keys = Vec::from_iter(answers.iter().map(|(slot, call, temp_id)| DuplicateKey {
-                slot: *slot,
-                conversation: call.conversation,
-                sender: call.user,
-                temp_id,
-            }));
-            let stored = self.lane.store().find_duplicates(&keys).await?.into_iter().flatten().map(|it| it.record);
-            details.stored_answers.extend(stored.map(|it| (it.conversation, it.sender, it.temp_id)));
-        }
-        let with_bans = Log::wanted_bans(pairs.iter().copied());
-        if !with_bans.is_empty() {
-            let banned = self.lane.store().load_bans(&with_bans).await?;
-            details.bans.extend(with_bans.iter().zip(banned).filter_map(|(key, users)| Some((key.id, users?))));
-        }
-        for key in self.log.wanted_seniority(pairs.iter().copied()) {
-            details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);
-        }
-        for key in self.log.wanted_last_messages(pairs.iter().copied()) {
-            self.log.learn_last_messages(key.id, self.lane.store().load_last_messages(key.slot, key.id).await?);
-        }
-        for key in self.log.wanted_everybody(pairs.iter().copied()) {
-            details.add_everybody(key.id, self.lane.store().load_everybody(key.slot, key.id).await?);
-        }
-        for (slot, request) in pairs.iter().filter(|(_, request)| request.deletes_conversation()) {
-            let id = request.conversation();
-            details.members_ever.insert(id, self.lane.store().load_members_ever(*slot, id).await?);
-        }
-        Ok(details)
     }
 
-    fn note(
-        &mut self,
-        wanted: Lookups,
-        targets: Vec<Option<StoredTarget>>,
-        members: Vec<Option<StoredMember>>,
-        positions: Vec<Option<MessageNo>>,
-        details: &mut Details,
-    ) {
-        for (key, member) in wanted.members.iter().zip(members) {
-            self.log.learn(key, member);
-        }
-        for (key, target) in wanted.targets.into_iter().zip(targets) {
-            if let Some(target) = target {
-                details.add_target(key, target);
-            }
-        }
-        for (key, message_no) in wanted.positions.into_iter().zip(positions) {
-            if let Some(message_no) = message_no {
-                details.add_position(key, message_no);
-            }
+    /// Drops what was looked up for the conversations that a batch may have changed.
+    pub(super) fn outdate(&mut self, conversations: &[ConversationId]) {
+        for &id in conversations {
+            self.details.forget(id);
+            self.parked.changes(id);
+            self.log.make_room_in(id);
         }
     }
+}
+
+/// The conversations that these commands can change.
+pub(super) fn conversations_of(commands: &[Command]) -> Vec<ConversationId> {
+    let mut ids = Vec::with_capacity(commands.len());
+    for command in commands {
+        match &command.request {
+            Request::Import(import) => ids.extend(import.entries.iter().map(|entry| entry.conversation)),
+            request => ids.push(request.conversation()),
+        }
+    }
+    ids
 }

@@ -126,22 +126,8 @@ impl Importer<'_, '_> {
         };
         self.past.add(conversation, key.clone(), found);
         if kind == EventKind::Message {
-            let (sender, is_reply, own_emojis, emojis) =
-                (record.sender, found.target.is_some(), Vec::new(), Vec::new());
-            let timer = record.timer();
-            let target = StoredTarget {
-                seq,
-                kind,
-                sender,
-                deleted: false,
-                has_expired: false,
-                edited_at_ms: None,
-                is_reply,
-                has_replies: false,
-                own_emojis,
-                emojis,
-                timer,
-            };
+            let (sender, is_reply, poll_body) = (record.sender, found.target.is_some(), Some(record.body.clone()));
+            let target = StoredTarget { is_reply, timer: record.timer(), poll_body, ..StoredTarget::new(seq, sender) };
             self.details.add_target(TargetKey { slot, conversation, message: record.id, user: sender }, target);
             self.details.add_position(PositionKey { slot, conversation, seq }, record.message_no);
         }

@@ -1,96 +1,66 @@
-//! What must be looked up in the store before a batch's commands can be decided, once their conversations are loaded.
+//! What must be looked up in the store before a command can be decided.
 
-use std::collections::{HashMap, HashSet};
+use std::{collections::HashMap, slice};
 
 use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
-    cluster::{Action, Append, Authority, LiveAction, LiveCall},
+    cluster::{Action, Append, Authority, LiveAction, Person},
 };
 
 use super::Log;
 use crate::{
-    log::append::{Request, answers, bans, conversation::Conversation, details::Lookups, rights::Right},
+    log::append::{
+        Request, answers, bans,
+        conversation::Conversation,
+        details::{Details, Lookup},
+        reactions,
+        rights::Right,
+    },
     store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey},
 };
 
-impl Log {
-    /// What else must be looked up before these commands can be decided; their conversations are loaded.
-    pub fn wanted<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)> + Clone) -> Lookups {
-        let mut wanted = Lookups::default();
-        for (_, request) in commands.clone() {
-            if let Some(conversation) = self.conversations.get_mut(&request.conversation()) {
-                conversation.make_room();
-            }
-        }
-        for (slot, request) in commands {
-            let id = request.conversation();
-            let Some(conversation) = self.conversations.peek(&id) else { continue };
-            let mut member = |user| {
-                if !conversation.knows(user) {
-                    wanted.members.push(MemberKey { slot, conversation: id, user });
-                }
-            };
-            member(request.user());
-            let mut position = |seq| {
-                if seq <= conversation.last_seq && conversation.message_no_at(seq).is_none() {
-                    wanted.positions.push(PositionKey { slot, conversation: id, seq });
-                }
-            };
-            match request {
-                Request::Append(append) => {
-                    if let Action::HandOver(it) = &append.action {
-                        position(it.read);
-                    }
-                    let is_unmarked =
-                        |seen: &Seq| conversation.member(append.sender).is_none_or(|it| it.standing.read_seq < *seen);
-                    if let Some(seen) = append.seen_seq().filter(is_unmarked) {
-                        position(seen);
-                    }
-                    if !conversation.is_complete() {
-                        concerned(conversation, append).into_iter().for_each(member);
-                    }
-                    let is_update = matches!(append.action, Action::Update(_) | Action::OpenDirect(_));
-                    let settings = conversation.settings.get().filter(|_| is_update);
-                    let pinned = settings.into_iter().flat_map(|it| &it.pinned).map(|pin| pin.message_id);
-                    for message in
-                        pinned.chain(append.action.message().or(append.thread())).chain(answers::question(append))
-                    {
-                        wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
-                    }
-                    if let (
-                        Action::Edit { message, .. }
-                        | Action::SetAppData { message, .. }
-                        | Action::Respond { message, .. },
-                        _,
-                    )
-                    | (Action::Delete { message }, Authority::Member) = (&append.action, append.authority)
-                    {
-                        let message = *message;
-                        wanted.bodies.push(TargetKey { slot, conversation: id, message, user: append.sender });
-                    }
-                }
-                Request::Mark(mark) => position(mark.read),
-                Request::Live(live) => live.action.users().iter().copied().for_each(member),
-                Request::Follow(change) => change.people.iter().map(|it| it.id).for_each(member),
-                Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
-            }
-        }
-        wanted.dedup();
-        wanted
-    }
+/// Collects the look-ups for one command.
+struct Wanted<'a> {
+    key: ConversationKey,
+    conversation: &'a Conversation,
+    details: &'a Details,
+    lookups: &'a mut Vec<Lookup>,
+}
 
-    /// The writes that would open an answer, each with the `temp_id` to look up.
-    pub fn wanted_answers<'a>(
-        &self,
-        commands: impl Iterator<Item = (Slot, &'a Request)>,
-    ) -> Vec<(Slot, &'a LiveCall, String)> {
-        let wanted = |(slot, request): (Slot, &'a Request)| {
-            let Request::Live(call) = request else { return None };
-            let LiveAction::Answer(write) = &call.action else { return None };
-            (!self.answers.has(call, write)).then(|| (slot, &**call, write.temp_id()))
+impl Log {
+    /// Adds what the command needs, and neither the cache nor `details` has. What that finds can lead to further look-ups,
+    /// so ask until there are none. The conversation then stays cached until the next [`make_room`](Self::make_room).
+    pub fn want(&mut self, slot: Slot, request: &Request, details: &Details, lookups: &mut Vec<Lookup>) {
+        let key = ConversationKey { slot, id: request.conversation() };
+        let Some(conversation) = self.conversations.get_mut(&key.id) else {
+            return lookups.extend(Some(Lookup::Conversation(key)).filter(|it| !details.has(it)));
         };
-        commands.filter_map(wanted).collect()
+        let (pair, mut wanted) = (conversation.keyed_pair(), Wanted { key, conversation, details, lookups });
+        wanted.member(request.user());
+        if wanted.conversation.slow_mode_left_ms(request.user(), 0).is_none() {
+            wanted.add(Lookup::LastMessages(key));
+        }
+        match request {
+            Request::Append(append) => wanted.append(append),
+            Request::Mark(mark) => wanted.position(mark.read),
+            Request::Live(live) => {
+                live.action.users().iter().for_each(|user| wanted.member(*user));
+                if let LiveAction::Answer(write) = &live.action
+                    && !self.answers.has(live, write)
+                {
+                    wanted.add(Lookup::Answer(wanted.key_of(live.user), write.temp_id()));
+                }
+            }
+            Request::Follow(change) => {
+                change.people.iter().for_each(|person| wanted.member(person.id));
+                wanted.bans(change.people.iter().flat_map(Person::ids).copied());
+            }
+            Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
+        }
+        if let Some(pair) = pair.filter(|pair| self.conversations.get_mut(&pair.conversation_id()).is_none()) {
+            lookups.push(Lookup::Pair(ConversationKey { slot, id: pair.conversation_id() }, pair));
+        }
     }
 
     /// Caches the store's answer about a user of a large group.
@@ -101,88 +71,102 @@ impl Log {
         }
     }
 
-    /// The distinct groups whose senior members must be loaded, because an owner may leave or be demoted. The members
-    /// that the commands refer to must be cached already.
-    pub fn wanted_seniority<'a>(&self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
-        let mut wanted = Vec::new();
-        for (slot, request) in commands {
-            let Request::Append(append) = request else { continue };
-            let (id, own) = (append.conversation, [append.sender]);
-            let going = match &append.action {
-                Action::Remove { users } => &users[..],
-                Action::Ban { users } => &bans::with_heirs(append, users),
-                Action::HandOver(it) => std::slice::from_ref(&it.from),
-                Action::Leave => &own[..],
-                Action::SetRole { user, .. } => std::slice::from_ref(user),
-                _ => continue,
-            };
-            let Some(conversation) = self.conversations.peek(&id).filter(|it| !it.is_complete()) else { continue };
-            let is_owner = |user: &UserId| conversation.member(*user).is_some_and(|it| it.role == Role::Owner);
-            let key = ConversationKey { slot, id };
-            if going.iter().any(is_owner) && !wanted.contains(&key) {
-                wanted.push(key);
-            }
-        }
-        wanted
-    }
-
-    /// The distinct groups whose bans must be loaded.
-    pub fn wanted_bans<'a>(commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
-        let wanted = |(slot, request): (Slot, &Request)| {
-            let append = match request {
-                Request::Append(append) => append,
-                Request::Follow(change) => return Some(ConversationKey { slot, id: change.room }),
-                _ => return None,
-            };
-            let checks_bans = matches!(
-                append.action,
-                Action::Add { .. }
-                    | Action::Join { .. }
-                    | Action::HandOver(_)
-                    | Action::Ban { .. }
-                    | Action::Unban { .. }
-            );
-            // A viewer's command comes with its sender's profile.
-            ((checks_bans || append.people().is_some()) && !append.conversation.is_direct())
-                .then_some(ConversationKey { slot, id: append.conversation })
-        };
-        commands.filter_map(wanted).collect::<HashSet<_>>().into_iter().collect()
-    }
-
-    /// The groups in slow mode whose recent send times must be loaded. The senders' memberships must be cached already.
-    pub fn wanted_last_messages<'a>(
-        &self,
-        commands: impl Iterator<Item = (Slot, &'a Request)>,
-    ) -> HashSet<ConversationKey> {
-        let wanted = |(slot, request): (Slot, &Request)| {
-            let id = Some(request.conversation()).filter(|id| !id.is_direct())?;
-            let is_known = self.conversations.peek(&id)?.slow_mode_left_ms(request.user(), 0).is_some();
-            (!is_known).then_some(ConversationKey { slot, id })
-        };
-        commands.filter_map(wanted).collect()
-    }
-
     pub fn learn_last_messages(&mut self, id: ConversationId, sent_at_ms: HashMap<UserId, i64>) {
         if let Some(conversation) = self.conversations.get_mut(&id) {
             conversation.learn_last_messages(sent_at_ms);
         }
     }
+}
 
-    /// The large groups whose full member list must be loaded, because a message mentions everybody. The senders'
-    /// memberships must be cached already.
-    pub fn wanted_everybody<'a>(
-        &self,
-        commands: impl Iterator<Item = (Slot, &'a Request)>,
-    ) -> HashSet<ConversationKey> {
-        let wanted = |(slot, request): (Slot, &Request)| match request {
-            Request::Append(append) if append.mentions_all() && append.action.kind() == EventKind::Message => {
-                let conversation = self.conversations.peek(&append.conversation).filter(|it| !it.is_complete())?;
-                conversation.allow(append, Right::MentionAll).ok()?;
-                Some(ConversationKey { slot, id: append.conversation })
+impl Wanted<'_> {
+    fn add(&mut self, lookup: Lookup) {
+        if !self.details.has(&lookup) {
+            self.lookups.push(lookup);
+        }
+    }
+
+    const fn key_of(&self, user: UserId) -> MemberKey {
+        MemberKey { slot: self.key.slot, conversation: self.key.id, user }
+    }
+
+    fn member(&mut self, user: UserId) {
+        if !self.conversation.knows(user) {
+            self.add(Lookup::Member(self.key_of(user)));
+        }
+    }
+
+    fn position(&mut self, seq: Seq) {
+        if seq <= self.conversation.last_seq && self.conversation.message_no_at(seq).is_none() {
+            self.add(Lookup::Position(PositionKey { slot: self.key.slot, conversation: self.key.id, seq }));
+        }
+    }
+
+    fn bans(&mut self, users: impl Iterator<Item = UserId>) {
+        if self.conversation.ban_count > 0 {
+            users.for_each(|user| self.add(Lookup::Ban(self.key_of(user))));
+        }
+    }
+
+    fn append(&mut self, append: &Append) {
+        let conversation = self.conversation;
+        if let Action::HandOver(it) = &append.action {
+            self.position(it.read);
+        }
+        let is_unmarked = |seen: &Seq| conversation.member(append.sender).is_none_or(|it| it.standing.read_seq < *seen);
+        if let Some(seen) = append.seen_seq().filter(is_unmarked) {
+            self.position(seen);
+        }
+        self.messages(append);
+        self.bans(bans::concerned(append));
+        if matches!(append.action, Action::DeleteConversation) {
+            self.add(Lookup::MembersEver(self.key));
+        }
+        if !conversation.is_complete() {
+            self.members_of_large_group(append);
+        }
+    }
+
+    fn messages(&mut self, append: &Append) {
+        let (conversation, ConversationKey { slot, id }) = (self.conversation, self.key);
+        let key = |message, user| TargetKey { slot, conversation: id, message, user };
+        let is_update = matches!(append.action, Action::Update(_) | Action::OpenDirect(_));
+        let settings = conversation.settings.get().filter(|_| is_update);
+        let pinned = settings.into_iter().flat_map(|it| &it.pinned).map(|pin| pin.message_id);
+        for message in pinned.chain(append.action.message().or(append.thread())).chain(answers::question(append)) {
+            self.add(Lookup::Target(key(message, append.sender)));
+        }
+        match (&append.action, append.authority) {
+            (
+                Action::Edit { message, .. } | Action::SetAppData { message, .. } | Action::Respond { message, .. },
+                _,
+            )
+            | (Action::Delete { message }, Authority::Member) => self.add(Lookup::Body(key(*message, append.sender))),
+            (Action::React { message, emoji, .. }, _) => {
+                reactions::other_voters(append, emoji).for_each(|user| self.add(Lookup::Target(key(*message, user))));
             }
-            _ => None,
+            _ => {}
+        }
+    }
+
+    fn members_of_large_group(&mut self, append: &Append) {
+        let conversation = self.conversation;
+        let users = concerned(conversation, append);
+        users.iter().for_each(|user| self.member(*user));
+        let going = match &append.action {
+            Action::Remove { .. } | Action::Ban { .. } | Action::SetRole { .. } => &users[..],
+            Action::HandOver(it) => slice::from_ref(&it.from),
+            Action::Leave => slice::from_ref(&append.sender),
+            _ => &[],
         };
-        commands.filter_map(wanted).collect()
+        if going.iter().any(|user| conversation.member(*user).is_some_and(|it| it.role == Role::Owner)) {
+            self.add(Lookup::Seniority(self.key));
+        }
+        if append.mentions_all()
+            && append.action.kind() == EventKind::Message
+            && conversation.allow(append, Right::MentionAll).is_ok()
+        {
+            self.add(Lookup::Everybody(self.key));
+        }
     }
 }
 
@@ -195,6 +179,7 @@ fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
         }
         Action::HandOver(it) => vec![it.from, it.into],
         Action::Ban { users } => bans::with_heirs(append, users),
+        Action::React { .. } => Vec::from_iter(append.moderator()),
         action => action.users().to_vec(),
     }
 }

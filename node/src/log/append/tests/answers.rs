@@ -68,7 +68,7 @@ fn only_the_first_writer_claims_an_answer_and_none_claims_a_stored_one() {
     let states = ["first", "second", "first"].map(|writer| write(lane, claim(writer)).unwrap());
     assert_eq!(states, [WriterState::Writing, WriterState::Taken, WriterState::Writing]);
     let next = AnswerWrite { index: 1, ..claim("second") };
-    lane.details.stored_answers.insert((GROUP, BOT, next.temp_id()));
+    lane.details.of(GROUP).stored_answers.insert((BOT, next.temp_id()));
     assert_eq!(write(lane, next), Ok(WriterState::Taken));
     assert!(matches!(live(lane, ANA, LiveAction::Answer(claim("ana"))), Err(Refusal::NotAllowed(_))));
 }

@@ -43,9 +43,8 @@ fn a_block_stops_a_keyed_conversation_within_its_batch() {
     let (decisions, draft) = lane.commit(vec![Request::Append(Box::new(opening)), write("1")]);
     assert_eq!((&decisions[1], draft.batch.members.len()), (&Decision::Later, 2));
     for look_ups in [1, 0] {
-        let missing = lane.log.missing_pairs([(SLOT, &write("1"))].into_iter());
-        assert_eq!(missing.len(), look_ups);
-        lane.log.load_pairs(missing, Vec::new());
+        assert_eq!(lane.wants(&write("1")).len(), look_ups);
+        lane.log.learn_empty_pair(SLOT, DirectPair::new(ANA, BEA));
     }
     let batch = vec![write("1"), bea(BlockChange::Block), write("2"), bea(BlockChange::Unblock), write("3")];
     let of_messages = Vec::from_iter(lane.commit(batch).0.into_iter().step_by(2));

@@ -175,6 +175,7 @@ fn members_of_a_large_group_are_looked_up_when_they_matter() {
         SLOT,
         StoredConversation {
             followers: None,
+            ban_count: 0,
             id: GROUP,
             kind: WrittenKind::Group { name: "many".into(), large: true },
             member_count: 1000,
@@ -187,16 +188,15 @@ fn members_of_a_large_group_are_looked_up_when_they_matter() {
         },
     );
     let request = Request::Append(Box::new(remove("r", ANA, &[BEA])));
-    let wanted = lane.log.wanted([(SLOT, &request)].into_iter());
     let key = |user| MemberKey { slot: SLOT, conversation: GROUP, user };
-    assert_eq!(wanted.members, [key(ANA), key(BEA)]);
+    assert_eq!(lane.wants(&request), [key(ANA), key(BEA)].map(Lookup::Member));
     lane.log.learn(&key(ANA), Some(StoredMember { role: Role::Owner, ..stored_member(ANA) }));
     lane.log.learn(&key(BEA), Some(stored_member(BEA)));
-    assert!(lane.log.wanted_seniority([(SLOT, &request)].into_iter()).is_empty(), "no owner goes");
+    assert!(lane.wants(&request).is_empty(), "no owner goes");
     let (_, draft) = lane.commit(vec![request]);
     assert_eq!(recipients(&draft.entries[&SLOT][0]), [(ANA, Membership::Stays), (BEA, Membership::Leaves)]);
     let request = Request::Append(Box::new(append(GROUP, BEA, "m", message("hello?"))));
-    assert!(lane.log.wanted([(SLOT, &request)].into_iter()).is_empty(), "that Bea is gone is remembered");
+    assert!(lane.wants(&request).is_empty(), "that Bea is gone is remembered");
     assert_eq!(lane.refusal(append(GROUP, BEA, "m", message("hello?"))), Refusal::NotFound);
 }
 
@@ -219,6 +219,7 @@ fn the_last_owner_of_a_large_group_leaves_once_the_successor_is_known() {
         SLOT,
         StoredConversation {
             followers: None,
+            ban_count: 0,
             id: GROUP,
             kind: WrittenKind::Group { name: "many".into(), large: true },
             member_count: 1,
@@ -237,8 +238,7 @@ fn the_last_owner_of_a_large_group_leaves_once_the_successor_is_known() {
     lane.details.add_seniority(GROUP, vec![senior(ANA, Role::Owner)]);
     let requests =
         || vec![Request::Append(Box::new(add("a", ANA, &[BEA]))), Request::Append(Box::new(leave("l", ANA)))];
-    let wanted = requests();
-    assert_eq!(lane.log.wanted_seniority(wanted.iter().map(|request| (SLOT, request))).len(), 1);
+    assert!(matches!(lane.wants(&requests()[1])[..], [Lookup::Seniority(_)]));
     assert_eq!(lane.commit(requests()).0[1], Decision::Later, "the members are others now");
     lane.details.add_seniority(GROUP, vec![senior(ANA, Role::Owner), senior(BEA, Role::Member)]);
     let left = lane.made(leave("l", ANA));

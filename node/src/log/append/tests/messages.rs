@@ -72,9 +72,9 @@ fn a_conversation_is_reloaded_after_its_batch_fails_to_commit() {
     let append = send(ANA, BEA, "1", "a");
     let (_, draft) = lane.assign(requests(std::slice::from_ref(&append)));
     let request = Request::Append(Box::new(append.clone()));
-    assert!(lane.log.missing([(SLOT, &request)].into_iter()).is_empty(), "it is in memory");
+    assert!(lane.wants(&request).is_empty(), "it is in memory");
     lane.log.forget(&draft.batch);
-    assert_eq!(lane.log.missing([(SLOT, &request), (SLOT, &request)].into_iter()).len(), 1);
+    assert_eq!(lane.wants(&request).len(), 1);
     lane.log.load(SLOT, stored_direct(append.conversation, DirectPair::new(ANA, BEA), 9));
     let (_, draft) = lane.commit(requests(&[append]));
     assert_eq!((seqs(&draft), draft.batch.conversations.len()), (vec![10], 0));
@@ -133,8 +133,8 @@ fn a_known_conversation_is_not_pushed_out_by_loading_its_neighbours() {
         Request::Append(Box::new(append))
     };
     let (known, news) = (to(0), to(2 * turn));
-    let missing = lane.log.missing([(SLOT, &known), (SLOT, &news)].into_iter());
-    assert_eq!(missing.iter().map(|key| key.id).collect::<Vec<_>>(), [news.conversation()]);
+    lane.log.make_room();
+    assert_eq!([lane.wants(&known).len(), lane.wants(&news).len()], [0, 1]);
     lane.log.load(SLOT, stored(2 * turn));
     let (decisions, _) = lane.commit(vec![known, news]);
     assert!(decisions.iter().all(|decision| matches!(decision, Decision::Commit(_))));
@@ -225,62 +225,8 @@ fn a_deletion_is_visible_to_later_commands_in_its_batch() {
     assert_eq!(decisions[2], Decision::Refuse(Refusal::NotFound));
     assert!(matches!(decisions[3], Decision::Refuse(Refusal::NoChange(_))));
     assert_eq!(decisions[4], Decision::Refuse(Refusal::NotFound));
-    assert!(draft.batch.reactions.is_empty(), "the reaction goes with the message");
+    assert_eq!(draft.batch.events.len(), 2);
     assert!(matches!(chatting().refusal(delete("d", BEA)), Refusal::NotAllowed(_)), "another's message");
-}
-
-#[test]
-fn a_users_reactions_to_a_message_are_unique_and_limited_in_number() {
-    let mut lane = chatting();
-    lane.made(react("1", BEA, "+", ReactionChange::Add));
-    assert!(matches!(lane.refusal(react("2", BEA, "+", ReactionChange::Add)), Refusal::NoChange(_)));
-    lane.made(react("3", ANA, "+", ReactionChange::Add));
-    lane.made(react("4", BEA, "+", ReactionChange::Remove));
-    assert!(matches!(lane.refusal(react("5", BEA, "+", ReactionChange::Remove)), Refusal::NoChange(_)));
-    for number in 0..16 {
-        lane.made(react(&format!("n{number}"), BEA, &number.to_string(), ReactionChange::Add));
-    }
-    assert!(matches!(lane.refusal(react("x", BEA, "x", ReactionChange::Add)), Refusal::LimitReached(_)));
-}
-
-#[test]
-fn an_emoji_is_the_same_reaction_with_or_without_a_variation_selector() {
-    let mut lane = chatting();
-    lane.made(react("a", ANA, "❤", ReactionChange::Add));
-    let (_, draft) = lane.append(react("b", BEA, "❤\u{fe0f}", ReactionChange::Add));
-    assert_eq!(draft.batch.reactions[0].emoji, "❤", "one of two, not two of one");
-    assert!(matches!(lane.refusal(react("c", BEA, "❤", ReactionChange::Add)), Refusal::NoChange(_)));
-    lane.made(react("d", ANA, "❤\u{fe0f}", ReactionChange::Remove));
-}
-
-#[test]
-fn a_message_has_a_bounded_number_of_different_reactions() {
-    let mut lane = chatting();
-    let key = TargetKey { slot: SLOT, conversation: direct(), message: EventId::from_u128(501), user: BEA };
-    let emojis: Vec<String> = (0..64).map(|number| number.to_string()).collect();
-    let (seq, kind) = (Seq::new(1), EventKind::Message);
-    lane.details.add_target(
-        key,
-        StoredTarget {
-            has_expired: false,
-            edited_at_ms: None,
-            has_replies: false,
-            seq,
-            kind,
-            sender: ANA,
-            deleted: false,
-            own_emojis: Vec::new(),
-            emojis,
-            is_reply: false,
-            timer: None,
-        },
-    );
-    let react = |temp_id: &str, emoji: &str| {
-        let action = Action::React { message: key.message, emoji: emoji.into(), change: ReactionChange::Add };
-        append(direct(), BEA, temp_id, action)
-    };
-    lane.made(react("1", "7"));
-    assert!(matches!(lane.refusal(react("2", "64")), Refusal::LimitReached(_)));
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod hand_overs;
 mod live;
 mod messages;
 mod past;
+mod reactions;
 mod rules;
 mod settings;
 mod standings;
@@ -22,7 +23,7 @@ use tertulia_wire::{
 
 use super::{
     Request,
-    details::Details,
+    details::{Details, Lookup},
     draft::Draft,
     log::{Decision, Due, Log, Moment},
 };
@@ -86,6 +87,12 @@ impl Lane {
         Self { log: log(), details: Details::default() }
     }
 
+    fn wants(&mut self, request: &Request) -> Vec<Lookup> {
+        let mut lookups = Vec::new();
+        self.log.want(SLOT, request, &self.details, &mut lookups);
+        lookups
+    }
+
     fn assign(&mut self, requests: Vec<Request>) -> (Vec<Decision>, Draft) {
         let commands: Vec<_> = requests.iter().map(|request| (SLOT, request)).collect();
         let mut entropy = || 5;
@@ -128,21 +135,7 @@ impl Lane {
         seq: u64,
     ) {
         let key = TargetKey { slot: SLOT, conversation, message, user };
-        let (seq, kind) = (Seq::new(seq), EventKind::Message);
-        let stored = StoredTarget {
-            has_expired: false,
-            edited_at_ms: None,
-            has_replies: false,
-            seq,
-            kind,
-            sender,
-            deleted: false,
-            own_emojis: Vec::new(),
-            emojis: Vec::new(),
-            is_reply: false,
-            timer: None,
-        };
-        self.details.add_target(key, stored);
+        self.details.add_target(key, StoredTarget::new(Seq::new(seq), sender));
     }
 }
 
@@ -171,6 +164,7 @@ fn stored_direct(id: ConversationId, pair: DirectPair, last_seq: u64) -> StoredC
         id,
         kind: WrittenKind::Direct(pair),
         member_count: 2,
+        ban_count: 0,
         created_by: pair.lo(),
         created_at_ms: 1,
         newest: (1..=last_seq).rev().take(1).map(position).collect(),

@@ -21,7 +21,7 @@ fn in_one_batch(lane: &mut Lane, appends: Vec<Append>) -> (Vec<Decision>, Draft)
 fn a_deletion_reaches_stored_members_and_those_of_its_batch_and_ends_the_group() {
     let mut lane = Lane::new();
     lane.made(append(GROUP, ANA, "1", Action::Create { name: "us".into(), users: vec![BEA] }));
-    lane.details.members_ever.insert(GROUP, vec![ANA, BEA]);
+    lane.details.of(GROUP).members_ever = Some(vec![ANA, BEA]);
     assert!(matches!(lane.refusal(append(GROUP, ANA, "2", Action::DeleteConversation)), Refusal::NotAllowed(_)));
     let batch = vec![
         append(GROUP, ANA, "3", Action::Add { users: vec![EVE] }),
@@ -40,7 +40,7 @@ fn a_deletion_reaches_stored_members_and_those_of_its_batch_and_ends_the_group()
 fn a_new_message_undoes_a_deletion_and_a_scheduled_one_does_not() {
     let mut lane = Lane::new();
     lane.made(send(ANA, BEA, "1", "hello"));
-    lane.details.members_ever.insert(direct(), vec![ANA, BEA]);
+    lane.details.of(direct()).members_ever = Some(vec![ANA, BEA]);
     let mut scheduled = send(ANA, BEA, "2", "later");
     scheduled.terms.change(|terms| terms.on_behalf = true);
     let batch = vec![by_app(direct(), "d", Action::DeleteConversation), scheduled, send(BEA, ANA, "3", "again")];

@@ -84,7 +84,7 @@ fn a_mark_still_commits_after_many_newer_messages_in_its_batch() {
     let mut lane = chatting();
     let mut requests: Vec<Request> =
         (5..15).map(|number| Request::Append(Box::new(send(ANA, BEA, &number.to_string(), "b")))).collect();
-    assert!(lane.log.wanted([(SLOT, &mark(BEA, 0, 4))].into_iter()).is_empty(), "it is remembered");
+    assert!(lane.wants(&mark(BEA, 0, 4)).is_empty(), "it is remembered");
     requests.push(mark(BEA, 0, 4));
     assert_eq!(lane.commit(requests).0.last(), Some(&Decision::Commit(Due::Answer(marked(4, 4)))));
 }
@@ -94,9 +94,8 @@ fn a_message_no_that_is_not_remembered_is_looked_up() {
     let mut lane = Lane::new();
     lane.log.load(SLOT, stored_direct(direct(), DirectPair::new(ANA, BEA), 90));
     let request = mark(BEA, 0, 40);
-    let wanted = lane.log.wanted([(SLOT, &request)].into_iter());
     let key = PositionKey { slot: SLOT, conversation: direct(), seq: Seq::new(40) };
-    assert_eq!(wanted.positions, [key]);
+    assert_eq!(lane.wants(&request), [Lookup::Position(key)]);
     lane.details.add_position(key, MessageNo::new(33));
     let (_, draft) = lane.commit(vec![request]);
     assert_eq!(draft.batch.standings[0].standing.read_message_no, MessageNo::new(33));

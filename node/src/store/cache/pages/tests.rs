@@ -120,8 +120,8 @@ proptest! {
         prop_assert!(page.is_sound(&key));
         for (user, seen) in others {
             let expected = log.page(user, bounds(seen), range, limit);
-            let (from, to) = page.reacted();
-            let own: Vec<OwnReaction> = log.own(user).into_iter().filter(|(seq, _)| (from..=to).contains(seq)).collect();
+            let reacted = page.reacted();
+            let own: Vec<OwnReaction> = log.own(user).into_iter().filter(|(seq, _)| reacted.contains(seq)).collect();
             match page.seen(range, expected.view, &own) {
                 PageCheck::Answer(answer) => prop_assert_eq!(answer, expected.page),
                 PageCheck::Unfit => {

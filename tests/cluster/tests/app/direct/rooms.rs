@@ -3,6 +3,7 @@
 mod faults;
 mod followers;
 mod random;
+mod reactions;
 mod typescript;
 mod viewers;
 mod visitors;

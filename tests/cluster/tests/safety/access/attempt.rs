@@ -49,7 +49,7 @@ pub struct Outcome {
 }
 
 /// A refusal, if it is one, the response, and the rate limit that it names.
-struct Answered(Option<String>, String, Option<String>);
+pub struct Answered(pub Option<String>, pub String, pub Option<String>);
 
 /// `spare` passes the fixtures that a refused request has left untouched to the row's next caller.
 pub async fn attempt<'a>(
@@ -90,17 +90,7 @@ pub async fn attempt<'a>(
         fixtures.block(login.user).await;
     }
     let events = stage.events_beside(&fixtures.message).await;
-    let ask = async |request: &str, body: &str| {
-        eventually(&format!("an answer to {request} for {caller:?}"), async || {
-            let answered = match surface {
-                Surface::Commands => Some(command(stage, token.as_deref(), request, body).await),
-                Surface::Calls => call(stage, caller, request, body).await,
-                _ => route(stage, stage.address(surface), (caller, token.as_deref()), request, body).await.ok(),
-            };
-            answered.filter(Answered::is_final)
-        })
-        .await
-    };
+    let ask = async |request: &str, body: &str| ask(stage, surface, (caller, token.as_deref()), request, body).await;
     let Answered(refusal, response, limit) = ask(&request, &body).await;
     let mut about_nothing = None;
     if caller == Caller::OtherTeam && fixtures.are_of_others(row) {
@@ -115,6 +105,25 @@ pub async fn attempt<'a>(
     Outcome { refusal, shown: response.contains(&protected), response, wrote, limit, revealed, about_nothing }
 }
 
+/// Repeats the request until its answer is final.
+pub async fn ask(
+    stage: &Stage,
+    surface: Surface,
+    (caller, token): (Caller, Option<&str>),
+    request: &str,
+    body: &str,
+) -> Answered {
+    eventually(&format!("an answer to {request} for {caller:?}"), async || {
+        let answered = match surface {
+            Surface::Commands => Some(command(stage, token, request, body).await),
+            Surface::Calls => call(stage, caller, request, body).await,
+            _ => route(stage, stage.address(surface), (caller, token), request, body).await.ok(),
+        };
+        answered.filter(Answered::is_final)
+    })
+    .await
+}
+
 impl Answered {
     /// A client would repeat the others.
     fn is_final(&self) -> bool {
@@ -124,7 +133,7 @@ impl Answered {
 }
 
 /// The bearer token of a caller who is no user.
-fn token(stage: &Stage, row: &Row, caller: Caller) -> Option<String> {
+pub fn token(stage: &Stage, row: &Row, caller: Caller) -> Option<String> {
     let scope = stage.scope(&row.operation);
     match caller {
         Caller::Support | Caller::Moderator | Caller::DeskAdmin => Some(stage.staff_token(caller).to_owned()),

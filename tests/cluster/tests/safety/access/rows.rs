@@ -113,7 +113,7 @@ impl Table {
 }
 
 impl Row {
-    fn parse(line: &str) -> Self {
+    pub fn parse(line: &str) -> Self {
         let mut fields = line.splitn(4, '|').map(|field| field.trim().to_owned());
         let [request, body, case, options] = [(); 4].map(|()| fields.next().unwrap_or_default());
         let operation = request.split('?').next().unwrap().to_owned();

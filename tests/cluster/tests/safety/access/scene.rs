@@ -39,9 +39,17 @@ impl Scene {
         Self::with_audience(stage, &Caller::AUDIENCE).await
     }
 
+    /// Another group, or a room with these callers in its audience, that has the same members.
+    pub async fn again(&self, stage: &Stage, callers: &[Caller]) -> Self {
+        Self::of(stage, [&self.member, &self.admin, &self.owner].map(Login::clone), callers).await
+    }
+
     async fn with_audience(stage: &Stage, callers: &[Caller]) -> Self {
+        Self::of(stage, [stage.new_user().await, stage.new_user().await, stage.new_user().await], callers).await
+    }
+
+    async fn of(stage: &Stage, [member, admin, owner]: [Login; 3], callers: &[Caller]) -> Self {
         let (stranger, former) = (stage.new_user().await, stage.new_user().await);
-        let (member, admin, owner) = (stage.new_user().await, stage.new_user().await, stage.new_user().await);
         let (id, author) = (new_id(), stage.author);
         let users = [owner.user, admin.user, member.user, former.user, stage.banned.user];
         let group = format!("conversations/{id}");

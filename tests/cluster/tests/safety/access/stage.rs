@@ -49,7 +49,7 @@ pub struct Stage {
     pub sanctioned: Login,
     /// The team of all scenes, if the cluster has teams.
     team: Option<&'static str>,
-    store: tokio_postgres::Client,
+    pub store: tokio_postgres::Client,
     count_events: tokio_postgres::Statement,
     staff: Vec<(Caller, String)>,
     processes: Vec<Process>,

@@ -5,11 +5,13 @@ use super::*;
 #[tokio::test]
 async fn a_live_stream_has_visitors_hearts_and_a_ban() {
     let cluster = &small().start().await;
+    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     assert_eq!(room.app.code("POST", &room.at("members"), json!({ "user_ids": ["host"] })).await, "ok");
     assert_eq!(room.app.code("PATCH", &room.at("members/host"), json!({ "role": "admin" })).await, "ok");
     let tokens = json!({
-        "host": cluster.token("id:host").await, "fan": cluster.token("id:fan").await, "visitor": room.visitor_token().await,
+        "host": cluster.token("id:host").await, "fan": cluster.token("id:fan").await, "voter": cluster.token("id:voter").await,
+        "visitor": room.visitor_token().await,
     });
     let stage = json!({ "url": cluster.router_url(1), "roomId": room.id, "tokens": tokens });
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/typescript/tests/cluster/rooms.mjs");

@@ -1,0 +1,35 @@
+-- === The backfill for level 19 ===
+-- Once for each slot that has older rows, its owner builds the log's index of targets, counts the messages that have many responses, and moves
+-- bans to their table. Reads and commits are right before that, and only slower.
+
+-- What the backfill has to do in a slot: messages to count, and with no seq, conversations whose bans are in arrays.
+CREATE OR REPLACE FUNCTION backfill_items(p_slot integer) RETURNS TABLE (conversation uuid, seq bigint) LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN QUERY EXECUTE format($q$
+        SELECT e.conversation_id, e.seq FROM (
+            SELECT conversation_id, message_seq FROM reaction WHERE slot = %1$s GROUP BY 1, 2 HAVING count(*) > few_responses()
+            UNION SELECT conversation_id, target_seq FROM event_s%1$s WHERE target_seq IS NOT NULL AND target_role(kind, body) = 1
+                GROUP BY 1, 2 HAVING count(*) > few_responses()) popular
+        JOIN event_s%1$s e ON (e.conversation_id, e.seq) = (popular.conversation_id, popular.message_seq) AND e.kind = 1 AND e.reply_count IS NULL
+        UNION ALL SELECT id, NULL FROM conversation WHERE slot = %1$s AND banned IS NOT NULL
+    $q$, p_slot);
+END $$;
+
+-- Does one of the items, or notes that none is left if p_conversation is NULL. It may be repeated.
+CREATE OR REPLACE FUNCTION backfill(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_conversation uuid, p_seq bigint
+) RETURNS void LANGUAGE plpgsql SET lock_timeout = '250ms' AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    IF p_conversation IS NULL THEN
+        UPDATE slot_fence SET needs_backfill = false WHERE slot = p_slot;
+        RETURN;
+    END IF;
+    PERFORM pg_advisory_xact_lock(content_lock(), p_slot);
+    IF p_seq IS NULL THEN
+        PERFORM move_bans_to_table(p_slot, p_conversation);
+    ELSE
+        PERFORM count_responses(p_slot, p_conversation, p_seq);
+    END IF;
+    PERFORM note_emptied(p_slot, p_conversation, ARRAY[coalesce(p_seq, 0)]);
+END $$;
