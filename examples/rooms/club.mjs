@@ -4,7 +4,7 @@ import { chat, signer } from "./tertulia.mjs";
 
 const { conversation_id: room } = await chat.createGroup("Club news", ["ana"], {
   temp_id: "club-news",
-  settings: { audience: "users", audience_may: "react", history: "all", app_owned: true },
+  settings: { audience: "users", audience_may: "react", reactions: "emoji", history: "all", app_owned: true },
 });
 // An app does this once, when it enrols somebody.
 for (const { user_id } of PEOPLE) await chat.addFollowers(room, [user_id]);

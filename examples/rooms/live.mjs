@@ -3,7 +3,14 @@ import { chat, signer } from "./tertulia.mjs";
 
 const { conversation_id: room } = await chat.createGroup("The final", ["ana"], {
   temp_id: "final",
-  settings: { audience: "users", audience_may: "write", visitors: true, history: "all", app_owned: true },
+  settings: {
+    audience: "users",
+    audience_may: "write",
+    visitors: true,
+    reactions: "emoji",
+    history: "all",
+    app_owned: true,
+  },
 });
 await chat.setRole(room, "ana", "admin", { temp_id: "moderator" });
 

@@ -5,7 +5,13 @@ import { chat, signer } from "./tertulia.mjs";
 // The cluster must know a person's team before they can be mentioned.
 for (const { user_id, name, team } of PEOPLE) await chat.updateUser(user_id, { name, team });
 
-const open = /** @type {const} */ ({ audience: "team", audience_may: "write", history: "all", app_owned: true });
+const open = /** @type {const} */ ({
+  audience: "team",
+  audience_may: "write",
+  reactions: "emoji",
+  history: "all",
+  app_owned: true,
+});
 const rooms = new Map();
 for (const { id, title, team } of TASKS) {
   const settings = { ...open, team, writers_follow: true, mentioned_follow: true };

@@ -1,3 +1,7 @@
+/**
+ * The reactions that users may add. Votes in polls are always allowed.
+ */
+export type AllowedReactions = "any" | "emoji" | "listed";
 /** More of an answer's parts, and the place that its message will have. */
 export type AnswerDelta = {
     question_id: string;
@@ -57,7 +61,7 @@ export type Continuation = {
 export type ConversationChange = {
     /** 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`. */
     name?: string;
-    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `who_…` and `retention_…`. */
+    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `reactions`, `reaction_list`, `who_…` and `retention_…`. */
     settings?: SettingsChange;
     /** A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it is unpinned. One that disappears or expires is unpinned, without an event. */
     pin?: string;
@@ -205,7 +209,7 @@ export type ConversationSettings = {
     audience?: RoomAudience;
     /** What the audience may do. Only the back end sets it. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
@@ -215,6 +219,10 @@ export type ConversationSettings = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
     belongs_to?: string;
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    reactions?: AllowedReactions;
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    reaction_list?: string[];
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
@@ -339,6 +347,10 @@ export type Event = {
     deleted?: boolean;
     /** Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`. */
     keeps_unread?: boolean;
+    /** For a vote or a poll's close: the poll's state after it. In `history` also on a poll, from its first vote on. */
+    poll?: PollState;
+    /** With `poll`, for a reaction: the count of its emoji after it. */
+    count?: number;
 };
 export type ExcerptPart = {
     text: string;
@@ -543,10 +555,29 @@ export type NewInvitation = {
     code: string;
     expires_at_ms: number;
 };
+/** A vote of the session's user. */
+export type OwnVote = {
+    message_id: string;
+    emoji: string;
+};
 /** A pinned message. */
 export type Pin = {
     message_id: string;
     message_seq: number;
+};
+/** Pinned messages of a room: those pinned last, up to 24 KiB. */
+export type PinnedMessages = {
+    events: Event[];
+    /** They include the events up to this one. */
+    last_seq: number;
+};
+/** The state of a poll whose votes the server counts. An option's votes are the count of its reaction. */
+export type PollState = {
+    /** How many users have a vote. */
+    voters: number;
+    closed: boolean;
+    /** Whether an edit has voided votes. */
+    was_reset: boolean;
 };
 export type PresenceState = {
     user_id: string;
@@ -624,6 +655,8 @@ export type RoomPage = {
     /** Whether there may be earlier messages. */
     has_more: boolean;
     last_seq: number;
+    /** The pinned messages that are not among `events`. */
+    pinned?: PinnedMessages;
     /** The senders' names and pictures. */
     users?: Profile[];
     /** Links to the events' files, if the room has `visitors`. */
@@ -634,8 +667,14 @@ export type RoomPage = {
 /** What has happened in a room since its last push. */
 export type RoomUpdate = {
     conversation_id: string;
-    /** In order and without a gap, the user's own too. Skip those up to the page's `last_seq`. */
+    /** In order, the user's own too. Skip those up to the page's `last_seq`. There is no gap, except for the votes in `totals`. */
     events?: Event[];
+    /** If `room:watch` asked for them: what the last vote for each option has left. Apply them among `events`, in order of `seq`. */
+    totals?: VoteTotal[];
+    /** If `room:watch` asked for `totals`: the user's votes in the polls of the page before. */
+    own_votes?: OwnVote[];
+    /** The messages that `events` have pinned. */
+    pinned?: PinnedMessages;
     /** The senders' names and pictures. */
     users?: Profile[];
     /** Links to the events' files, if the room has `visitors`. */
@@ -786,7 +825,7 @@ export type SettingsChange = {
     audience?: RoomAudience;
     /** What the audience may do. Only the back end sets it. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
@@ -796,6 +835,10 @@ export type SettingsChange = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
     belongs_to?: string;
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    reactions?: AllowedReactions;
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    reaction_list?: string[];
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {
@@ -848,6 +891,14 @@ export type UploadRules = {
     max_bytes: number;
     /** Media types, and patterns such as `image/*`. */
     content_types: string[];
+};
+/** The count of a poll's option, and the poll's state, after the vote at `seq`. */
+export type VoteTotal = {
+    seq: number;
+    message_id: string;
+    emoji: string;
+    count: number;
+    poll: PollState;
 };
 export type Welcome = {
     /** The signed-in user. */

@@ -42,6 +42,8 @@ export const defaultSettings = () => ({
   writers_follow: false,
   mentioned_follow: false,
   belongs_to: "00000000000000000000000000",
+  reactions: "any",
+  reaction_list: [],
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */

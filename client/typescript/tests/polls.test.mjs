@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import {
@@ -16,7 +17,7 @@ import {
   vote,
 } from "../src/views/index.js";
 import { placeOf } from "../src/views/places.js";
-import { countVotes } from "../src/views/polls/count.js";
+import { countVotes, resultOf } from "../src/views/polls/count.js";
 import { CLOSING, pollFormOf } from "../src/views/polls/format.js";
 import { ok, stage } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME } from "./support/events.mjs";
@@ -88,6 +89,36 @@ test("a poll that cannot be asked is refused by cause, and a text of another for
     ...[{ payload: { type: "poll" } }, { attachments: [{}] }, { isDeleted: true }],
   ];
   for (const other of others) assert.equal(pollFormOf({ ...poll, ...other }), undefined);
+});
+
+test("the client reads polls as the server does", () => {
+  for (const it of JSON.parse(readFileSync(new URL("../../vectors/polls.json", import.meta.url), "utf8"))) {
+    const form = pollFormOf({ text: it.text, custom: it.custom, isEncrypted: it.encrypted });
+    assert.deepEqual(form?.options.map((option) => option.reaction) ?? null, it.votes, it.case);
+  }
+  assert.deepEqual(lunch(true).custom, { type: "tertulia.poll", multiple: true, options: 3 });
+});
+
+test("unsent votes change the server's result as the server will", () => {
+  const reactions = [
+    { emoji: "1. Pizza", count: 7, mine: true },
+    { emoji: "2. Salad", count: 2, mine: false },
+  ];
+  const after = (multiple, ...changes) => {
+    const unsent = changes.map((it) => ({ emoji: it.replace("-", ""), change: it.startsWith("-") ? "remove" : "add" }));
+    const result = resultOf(pollFormOf(itemOf(lunch(multiple))), { reactions, poll: { voters: 9 } }, unsent);
+    return `${result.options.map((it) => it.count)} of ${result.voterCount}`;
+  };
+  assert.deepEqual(
+    [
+      after(false, "2. Salad"),
+      after(true, "2. Salad"),
+      after(false, "-1. Pizza"),
+      after(false, "1. Pizza"),
+      after(false, CLOSING, "3. Soup"),
+    ],
+    ["6,3,0 of 9", "7,3,0 of 9", "6,2,0 of 8", "7,2,0 of 9", "7,2,0 of 9"],
+  );
 });
 
 test("random votes give what each person chose last before the author's close", () => {

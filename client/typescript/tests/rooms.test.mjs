@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { failure } from "../src/errors.js";
 import { Rooms } from "../src/rooms/rooms.js";
 import { MessageWindow } from "../src/rooms/window.js";
 
@@ -30,4 +31,53 @@ test("a room that another's listener closes stays closed", () => {
   first.on("change", () => second.close());
   rooms.apply("room:page", { conversation_id: "R", events: [message(1)], last_seq: 1 });
   assert.deepEqual([first.state, second.state, second.messages], ["watching", "ended", []]);
+});
+
+/** A room with a pinned poll, and the commands that its session has sent. */
+function watched({ userId = "me", refuses = () => false, page } = {}) {
+  const asked = [];
+  const request = async (_, data) => {
+    asked.push(data);
+    if (refuses(data)) throw failure("bad_request", "unknown field");
+  };
+  const rooms = new Rooms({ connection: { request }, userId });
+  const [room, common] = [rooms.watch("R"), { conversation_id: "R", viewers: 1_000 }];
+  const settings = { pinned: [{ message_id: "m1", message_seq: 1 }] };
+  rooms.apply("room:page", { ...common, settings, events: [message(1)], last_seq: 1, ...page });
+  return { room, asked, update: (fields) => rooms.apply("room:update", { ...common, ...fields }) };
+}
+
+const state = (voters, was_reset = false) => ({ voters, closed: false, was_reset });
+const total = (seq, emoji, count, voters) => ({ seq, message_id: "m1", emoji, count, poll: state(voters) });
+
+test("totals and events are applied in the order of the log, also to a pin that has left the window", () => {
+  const { room, update } = watched();
+  update({ events: Array.from({ length: 301 }, (_, index) => message(index + 2)) });
+  const own = { kind: "reaction", sender_id: "me", change: "add", ...total(410, "1.", 5, 5) };
+  update({ events: [own], totals: [total(410, "1.", 5, 5), total(420, "2.", 4, 9)] });
+  assert.deepEqual(room.pinned[0].reactions.map(Object.values), [
+    ["1.", 5, true],
+    ["2.", 4, false],
+  ]);
+  update({
+    events: [{ ...about("edit", 1, 440), content: "Other?" }],
+    totals: [total(430, "1.", 6, 10), total(450, "2.", 1, 1)],
+  });
+  assert.deepEqual(room.pinned[0].reactions.map(Object.values), [["2.", 1, false]]);
+  update({ events: [about("delete", 1, 460)] });
+  assert.deepEqual(room.pinned, []);
+});
+
+test("a router that knows no totals is asked again without them", async () => {
+  const { room, asked } = watched({ refuses: (data) => data.totals });
+  await new Promise(setImmediate);
+  assert.deepEqual([asked.map((it) => it.totals), room.state], [[true, undefined], "watching"]);
+});
+
+test("a visitor asks for a new page before a link expires, and only once", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+  const events = [{ ...message(1), attachments: [{ key: "k" }] }];
+  const { asked } = watched({ userId: null, page: { events, files: [{ key: "k", expires_at_ms: 300_000 }] } });
+  const askedAfter = (ms) => (t.mock.timers.tick(ms), asked.length);
+  assert.deepEqual([230_000, 45_000, 600_000].map(askedAfter), [1, 2, 2]);
 });

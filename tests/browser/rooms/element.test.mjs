@@ -164,3 +164,51 @@ test("a busy room stays at its end when its window is full", async () => {
   const below = await page.getByTestId("scroller").evaluate((it) => it.scrollHeight - it.scrollTop - it.clientHeight);
   assert.ok(below < 2, `${below} px are below`);
 });
+
+test("a late viewer has the pin and its link, votes, and sees a long message cut until a moderator removes it", async () => {
+  const { id, say } = await roomOf(host, "Launch");
+  const poll = await say("📊 Which next?\n1. Maps\n2. Calls", { custom: { type: "tertulia.poll" } });
+  const link = await say("Slides: https://slides.example/launch");
+  for (const pin of [poll.id, link.id]) await chat.updateConversation(id, { pin });
+  for (let number = 1; number <= 55; number++) await say(`Note ${number}`);
+  const spammer = await User.named("Claus");
+  const [page, hosts] = [await watch(id, await User.named("Bruno")), await watch(id, host)];
+  for (const it of [page, hosts]) await it.locator("tertulia-chat").evaluate((element) => (element.layout = "live"));
+  assert.equal(await page.getByTestId("pinned-link").getAttribute("href"), "https://slides.example/launch");
+
+  const target = await say("Questions?");
+  const path = `/v1/conversations/${id}/messages`;
+  await spammer.call("POST", path, { temp_id: "long", content: `Cheap answers${"\nbuy".repeat(400)}` });
+  for (const emoji of ["cheap.example", "👍"])
+    await spammer.call("POST", `${path}/${target.id}/reactions`, { temp_id: emoji, emoji });
+  const height = async () => (await messageWith(page, "Cheap answers").boundingBox()).height;
+  assert.ok((await height()) < 200);
+  await see(page, "live-cut");
+  await page.getByTestId("show-all").click();
+  assert.ok((await height()) > 2000);
+
+  await choose(hosts, "Questions?", "Who reacted");
+  await buttonOf(hosts, "Remove the reaction 👍").waitFor();
+  await see(hosts, "live-reactors");
+  await buttonOf(hosts, "Remove the reaction cheap.example").click();
+  await page.getByTestId("reaction").getByText("cheap.example").waitFor({ state: "detached" });
+  await hosts.keyboard.press("Escape");
+  await choose(hosts, "Cheap answers", "Ban from the group");
+  await hosts.getByRole("switch", { name: "Also delete their messages" }).check();
+  await see(hosts, "live-ban");
+  await buttonOf(hosts, "Ban from the group").click();
+  await messageWith(page, "Cheap answers").waitFor({ state: "detached" });
+  await page.getByTestId("reaction").waitFor({ state: "detached" });
+
+  await set(id, { reactions: "listed", reaction_list: ["🚀"] });
+  await eventually(async () => {
+    await page.keyboard.press("Escape");
+    await messageWith(page, "Questions?").press("Enter");
+    assert.deepEqual(await page.getByTestId("react").allTextContents(), ["🚀"]);
+  });
+  await page.keyboard.press("Escape");
+  await page.getByTestId("pins").click();
+  await page.getByTestId("poll-option").getByText("Calls").click();
+  await page.getByTestId("poll-status").getByText("1 person voted").waitFor();
+  await see(page, "live-poll");
+});

@@ -206,6 +206,10 @@ export class Composer {
       signIn ? button({ class: "link", onclick: () => this.#app.options.onSignIn?.() }, reason) : reason,
       isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, t.unblock),
       reason === t.accessEnded && button({ class: "link", onclick: () => this.#conversation.room?.retry() }, t.retry),
+      reason === t.accessEnded &&
+        this.#app.client.rooms?.isVisitor &&
+        this.#app.options.onSignIn &&
+        button({ class: "link", testid: "sign-in", onclick: () => this.#app.options.onSignIn?.() }, t.signIn),
       reason === t.web.noKeys && this.#encryptionLink(t.web.setUp),
       reason === t.encryptionRefused && this.#continueButton(),
     ]);

@@ -181,11 +181,12 @@ function rulesSection({ client }, group) {
     following(past, () => group.settings.history),
     following(pace, () => String(group.settings.slow_mode_s)),
   ];
+  const pastRow = setting(t.web.history, past);
   const element = h(
     "div",
     { class: "section" },
     h("h3", { class: "eyebrow" }, t.web.rules),
-    setting(t.web.history, past),
+    pastRow,
     setting(t.web.slowMode, pace),
   );
   const render = () => {
@@ -194,6 +195,7 @@ function rulesSection({ client }, group) {
       times.map((value) => h("option", { value }, value > 0 ? words.format.duration(value) : t.off)),
     );
     element.hidden = !client.features.hasAppRules;
+    pastRow.hidden = group.isRoom;
     past.disabled = pace.disabled = !group.mayAs("admin") || !infoOf(client, group).may.change;
     for (const update of updates) update();
   };

@@ -9,6 +9,7 @@ import {
   mayForward,
   messageActions,
   namesOf,
+  reactionChoices,
   readBy,
   togglePin,
   toggleReaction,
@@ -16,6 +17,7 @@ import {
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { button, h } from "../ui/dom.js";
+import { setting } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { choosing, menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
 import { nameOf } from "../words/names.js";
@@ -137,7 +139,7 @@ export function reportItem(client, target, disclose) {
 function reactionBar(surroundings, item, anchor) {
   const react = (/** @type {string} */ emoji) =>
     attempt(toggleReaction(surroundings.app.client, surroundings.conversation, item, emoji));
-  const { reactions } = surroundings.app.options;
+  const reactions = reactionChoices(surroundings.conversation, surroundings.app.options.reactions);
   if (reactions?.length === 0) return null;
   const quick = (reactions ?? QUICK_REACTIONS).map((emoji) => {
     const properties = {
@@ -184,5 +186,9 @@ export function blockItem(client, userId) {
  */
 function askToBan({ app: { client }, conversation }, userId) {
   const question = { title: words.banTitle(isolated(nameOf(client, userId))), text: t.roomBanHint, action: t.ban };
-  confirmed(question, () => attempt(client.groups.ban(conversation, [userId])));
+  const removes = h("input", { type: "checkbox", role: "switch", class: "switch", testid: "ban-removes" });
+  const more = client.features.hasReactionRules && setting(t.removeMessages, removes);
+  confirmed({ ...question, more }, () =>
+    attempt(client.groups.ban(conversation, [userId], { removeMessages: removes.checked })),
+  );
 }

@@ -9,10 +9,12 @@ import {
   eventsOfRow,
   hasRightToLeft,
   isolated,
+  isTooLong,
   mayReact,
   maySendAgain,
   mayVote,
   placeholderOf,
+  reactionChoices,
   summaryOf,
   toggleReaction,
   typeOf,
@@ -66,7 +68,9 @@ export class MessageView {
   #failures = h("div");
   #unreadable = h("div");
   #upload = h("div", { class: "sending" });
+  #rest = h("div");
   #isUnfolded = false;
+  #showsAll = false;
   /** @type {PollView | undefined} */
   #poll;
   /** @type {AnswerView | undefined} */
@@ -87,6 +91,7 @@ export class MessageView {
       { class: "stack" },
       this.#sender,
       line,
+      this.#rest,
       this.#upload,
       this.#reactions,
       this.#replies,
@@ -121,6 +126,8 @@ export class MessageView {
       item.delayed?.delayedUntilMs,
       conversation.isGroup,
       this.#mayReact,
+      this.#hasReactions,
+      this.#showsAll,
       event?.replies && unreadReplies?.(event),
       pictureOf(app.client, item.sender),
       ...people.map((id) => id && app.client.nameOf(id)),
@@ -137,6 +144,7 @@ export class MessageView {
     this.#drawFrame(isLive(app.options) ? { ...item, startsGroup: true } : item);
     this.#drawOrigin(item);
     this.#drawContent(item);
+    this.#drawRest(item);
     this.#drawMeta(item);
     this.#drawActions(item);
     this.#drawReactions(item);
@@ -156,6 +164,10 @@ export class MessageView {
   get #mayReact() {
     const { app, conversation } = this.#in;
     return conversation.isInAudience ? mayReact(infoOf(app.client, conversation)) : conversation.isActive;
+  }
+
+  get #hasReactions() {
+    return reactionChoices(this.#in.conversation, this.#in.app.options.reactions)?.length !== 0;
   }
 
   #drawFrame(/** @type {MessageRow} */ item) {
@@ -270,6 +282,17 @@ export class MessageView {
     this.#text.hidden = !this.#text.hasChildNodes();
   }
 
+  #drawRest(/** @type {MessageRow} */ item) {
+    const isCut = !this.#showsAll && isLive(this.#in.app.options) && this.#parser !== undefined && isTooLong(item);
+    const onclick = () => {
+      this.#showsAll = true;
+      this.update(this.#item);
+      this.element.focus({ preventScroll: true });
+    };
+    this.#text.classList.toggle("cut", isCut);
+    redraw(this.#rest, isCut, () => [isCut && button({ class: "link", testid: "show-all", onclick }, t.showAll)]);
+  }
+
   #drawUnreadableBy(/** @type {MessageRow} */ item) {
     const [{ client, encryption }, { event }] = [this.#in.app, item];
     const text = unreadableByText(client, words, item);
@@ -320,14 +343,11 @@ export class MessageView {
   #drawActions(/** @type {MessageRow} */ { event, isDeleted, isStreaming }) {
     const isOffered = event !== null && !isDeleted;
     const isUnsent = event === null && !isStreaming;
-    const reacts = this.#mayReact;
+    const reacts = this.#mayReact && this.#hasReactions;
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
     redraw(this.#actions, [isOffered, isUnsent, reacts], () => [
-      isOffered &&
-        reacts &&
-        this.#in.app.options.reactions?.length !== 0 &&
-        iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
+      isOffered && reacts && iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered && iconButton(t.options, icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
       isUnsent && iconButton(t.options, icons.more, { testid: "unsent-more", onclick: opening(openMessageMenu) }),
     ]);

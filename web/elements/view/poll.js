@@ -31,7 +31,7 @@ export class PollView {
     const focused = [...this.element.querySelectorAll("button")].findIndex((it) => it.matches(":focus"));
     this.element.ariaLabel = `${t.poll}: ${poll.question}`;
     this.element.classList.toggle("multiple", poll.multiple);
-    redraw(this.element, [poll.question, options, voters, status, note, mayVote], () => [
+    redraw(this.element, [poll.question, options, voters, status, note, mayVote, poll.listsVoters], () => [
       h("strong", { class: "question" }, poll.question),
       h("p", { class: "about-poll", testid: "poll-status" }, status),
       ...options.flatMap((option, index) => [
@@ -40,10 +40,11 @@ export class PollView {
       ]),
       note && h("p", { class: "about-poll", testid: "poll-note" }, note),
       // It keeps its room without votes, or the first vote would move the options under the pointer.
-      button(
-        { class: "link", disabled: poll.voterCount === 0 || poll.isProvisional, onclick: () => this.#toggleVoters() },
-        this.#showsVoters ? t.hideVotes : t.showVotes,
-      ),
+      poll.listsVoters &&
+        button(
+          { class: "link", disabled: poll.voterCount === 0, onclick: () => this.#toggleVoters() },
+          this.#showsVoters ? t.hideVotes : t.showVotes,
+        ),
     ]);
     this.element.querySelectorAll("button")[focused]?.focus({ preventScroll: true });
   }

@@ -270,6 +270,14 @@ export class Client extends ClientBase {
         has_more: boolean;
     }>;
     /**
+     * Removes another user's reaction. Only for admins, and it needs a connection.
+     * @param {Conversation} conversation
+     * @param {Event} message
+     * @param {string} emoji
+     * @param {string} userId as `reactors` gives it
+     */
+    removeReaction(conversation: Conversation, message: Event, emoji: string, userId: string): Promise<void>;
+    /**
      * A page of a group's bans, for its admins. Only the back end can lift one that is `locked`.
      * @param {Conversation} conversation
      * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before

@@ -13,6 +13,8 @@ export class Features {
     createsEncrypted: boolean;
     /** Whether conversations have the settings `encryption` and `encryption_on`. */
     hasEncryptionPolicy: boolean;
+    /** Whether the server keeps the rules of reactions and polls, lets admins remove what others wrote, and sends a room's pins. */
+    hasReactionRules: boolean;
     /** @type {import("../protocol.js").EncryptionPolicy} for conversations that have no policy of their own */
     encryption: import("../protocol.js").EncryptionPolicy;
     /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */

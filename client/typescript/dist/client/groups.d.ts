@@ -37,8 +37,11 @@ export class Groups {
      * Removes those who are members. Until `unban` they can neither join nor be added.
      * @param {Conversation} conversation
      * @param {(string | number)[]} userIds
+     * @param {{ removeMessages?: boolean }} [options] for one user: also deletes their messages and reactions here
      */
-    ban(conversation: Conversation, userIds: (string | number)[]): Promise<import("./outbox.js").Outgoing>;
+    ban(conversation: Conversation, userIds: (string | number)[], { removeMessages }?: {
+        removeMessages?: boolean;
+    }): Promise<import("./outbox.js").Outgoing>;
     /**
      * @param {Conversation} conversation
      * @param {(string | number)[]} userIds

@@ -35,13 +35,15 @@ export function keptByEdit(message: import("../protocol.js").Content): import(".
  * @param {string} emoji
  * @param {"add" | "remove" | undefined} change
  * @param {boolean} isMine
+ * @param {number} [total] the emoji's new count, if the server has given it
  * @returns {Reaction[]}
  */
-export function changeReactions(reactions: Reaction[], emoji: string, change: "add" | "remove" | undefined, isMine: boolean): Reaction[];
+export function changeReactions(reactions: Reaction[], emoji: string, change: "add" | "remove" | undefined, isMine: boolean, total?: number): Reaction[];
 /** Spread over a copy of a message's content, which the server would refuse with those fields. */
 export const WITHOUT_BACK_END_FIELDS: {
     [k: string]: undefined;
 };
+export function isVote(emoji: string): boolean;
 export function hasContent(event: Event): boolean;
 export type Event = import("../protocol.js").Event;
 export type Reaction = import("../protocol.js").Reaction;

@@ -1,5 +1,7 @@
 /** In a larger room, a request that all viewers make at once would overload the store. */
 export const SMALL_ROOM_VIEWERS_MAX: 100;
+/** A link to a file that expires sooner is replaced. */
+export const LINK_MARGIN_MS: 60000;
 export class RoomFeed {
     /**
      * @param {string} id
@@ -25,6 +27,8 @@ export class RoomFeed {
     }>;
     /** @type {((update: RoomUpdate) => void) | undefined} gets each update, without the events that were known */
     onUpdate: ((update: RoomUpdate) => void) | undefined;
+    /** @type {(() => void) | undefined} */
+    onLinksExpiring: (() => void) | undefined;
     id: string;
     applyPage(page: RoomPage): void;
     applyUpdate(update: RoomUpdate): void;

@@ -18,6 +18,8 @@ export class Room {
     get viewers(): number;
     /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones or those of blocked users. */
     get messages(): Event[];
+    /** The pinned messages, the last one first, also those from before `messages`. */
+    get pinned(): Event[];
     /**
      * The messages that the back end is still writing, each with its `text` so far.
      * @returns {StreamDelta[]}
@@ -49,10 +51,14 @@ export class Room {
     edit(message: Event, content: string): Promise<Event>;
     /** An admin can delete anybody's message. */
     delete(message: Event): Promise<Event>;
-    /** With over 100 viewers, the user's reactions from before the last page lack `mine`. */
+    /** With over 100 viewers, the user's reactions from before the last page lack `mine`. Votes in polls have it. */
     react(message: Event, emoji: string, change?: "add" | "remove"): Promise<Event>;
     /** Only for admins. */
-    ban(userId: string): Promise<Event>;
+    removeReaction(message: Event, emoji: string, userId: string): Promise<Event>;
+    /** Only for admins. `removeMessages` also deletes the user's messages and reactions here. */
+    ban(userId: string, { removeMessages }?: {
+        removeMessages?: boolean | undefined;
+    }): Promise<Event>;
     /** Sends a heart, which may be lost. */
     heart(): void;
     /** Stops watching. */

@@ -7,11 +7,19 @@ export class MessageWindow {
     firstSeq: number;
     hasEarlier: boolean | undefined;
     get messages(): Event[];
+    /** The pinned messages that have left `messages`, or were never among them. */
+    get pinned(): Event[];
     get lastSeq(): number;
     /** The recent events that change messages, which a thread or a quote may show from outside the window. */
     get changes(): Event[];
     /** Takes over the messages from before this page if no event was missed, so that a reconnection does not move a reader. */
     keepEarlier(before: MessageWindow): void;
+    /**
+     * Keeps these messages when they leave the window.
+     * @param {string[]} ids
+     * @param {RoomUpdate["pinned"]} [pushed] those of them that a push has brought
+     */
+    keepPinned(ids: string[], pushed?: RoomUpdate["pinned"]): void;
     /** Applies a live event, and returns whether it is new. */
     add(event: Event): boolean;
     /**
@@ -23,5 +31,13 @@ export class MessageWindow {
     change(change: (message: Event) => Event): void;
     #private;
 }
+/**
+ * `asOf` is the last event that the message includes.
+ */
+export type Entry = {
+    message: Event;
+    asOf: number;
+};
 import type { Event } from "../protocol.js";
+import type { RoomUpdate } from "../protocol.js";
 import type { HistoryPage } from "../protocol.js";

@@ -57,6 +57,14 @@ export function mayForward(client: Client, message: MessageItem, to: Conversatio
  */
 export function readBy(client: Client, { members }: Conversation, { mine, event }: MessageItem): string[];
 /**
+ * Which of a person's reactions the user can take away with `client.removeReaction`. Votes are not offered.
+ * @param {Client} client
+ * @param {Pick<ConversationInfo, "may">} chat
+ * @param {import("../index.js").Event} message
+ * @param {string[]} emojis
+ */
+export function removableReactions(client: Client, { may }: Pick<ConversationInfo, "may">, { poll }: import("../index.js").Event, emojis: string[]): string[];
+/**
  * Adds a reaction, or takes back the user's own.
  * @param {Client} client
  * @param {Conversation} conversation
@@ -115,6 +123,7 @@ export function mayVote(chat: Pick<ConversationInfo, "readOnly" | "mayOnlyRead">
 /** What an app can take out of the composer. */
 export const COMPOSER_FEATURES: readonly ["files", "voice", "emoji", "polls", "places"];
 export function hasReacted({ reactions }: MessageItem, emoji: string): boolean;
+export function reactionChoices({ settings }: Pick<Conversation, "settings">, ofApp?: string[]): string[] | undefined;
 export function mayLiftBan({ locked }: {
     locked?: boolean;
 }): boolean;

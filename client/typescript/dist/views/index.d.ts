@@ -74,4 +74,4 @@ export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
 export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
-export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, roomNoticeOf, roomView } from "./rooms.js";
+export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, isTooLong, roomNoticeOf, roomView } from "./rooms.js";

@@ -43,6 +43,8 @@ export function heartsToDraw(count: number, flying: number): {
     delayMs: number;
     drift: number;
 }[];
+/** Whether a live layout shows only the beginning of this message, until the user asks for more. */
+export function isTooLong({ text, poll, place, answer, isStreaming }: import("./rows.js").MessageRow): boolean;
 export const HEART_FLIGHT_MS: 2000;
 /** The choices for slow mode. */
 export const SLOW_MODE_SECONDS: number[];

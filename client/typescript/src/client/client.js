@@ -532,6 +532,18 @@ export class Client extends ClientBase {
   }
 
   /**
+   * Removes another user's reaction. Only for admins, and it needs a connection.
+   * @param {Conversation} conversation
+   * @param {Event} message
+   * @param {string} emoji
+   * @param {string} userId as `reactors` gives it
+   */
+  async removeReaction(conversation, message, emoji, userId) {
+    const about = { conversation_id: conversation.id, message_id: message.id, temp_id: this.newTempId() };
+    await this.request("dm:react", { ...about, emoji, change: "remove", user_id: userId });
+  }
+
+  /**
    * A page of a group's bans, for its admins. Only the back end can lift one that is `locked`.
    * @param {Conversation} conversation
    * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before

@@ -5,6 +5,7 @@ import { failure } from "../errors.js";
 const APP_RULES_LEVEL = 8;
 const REQUIRED_ENCRYPTION_LEVEL = 15;
 const ENCRYPTION_POLICY_LEVEL = 18;
+const REACTION_RULES_LEVEL = 19;
 
 export class Features {
   #key;
@@ -20,6 +21,8 @@ export class Features {
   createsEncrypted = false;
   /** Whether conversations have the settings `encryption` and `encryption_on`. */
   hasEncryptionPolicy = false;
+  /** Whether the server keeps the rules of reactions and polls, lets admins remove what others wrote, and sends a room's pins. */
+  hasReactionRules = false;
   /** @type {import("../protocol.js").EncryptionPolicy} for conversations that have no policy of their own */
   encryption = "unset";
   /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
@@ -55,6 +58,7 @@ export class Features {
     this.createsEncrypted =
       (welcome.level ?? 0) >= REQUIRED_ENCRYPTION_LEVEL && welcome.users_require_encryption !== false;
     this.hasEncryptionPolicy = (welcome.level ?? 0) >= ENCRYPTION_POLICY_LEVEL;
+    this.hasReactionRules = (welcome.level ?? 0) >= REACTION_RULES_LEVEL;
     this.encryption = welcome.encryption ?? "unset";
     this.uploads = welcome.uploads;
     this.lockedProfileFields = welcome.locked_profile_fields ?? [];

@@ -74,9 +74,11 @@ export class Groups {
    * Removes those who are members. Until `unban` they can neither join nor be added.
    * @param {Conversation} conversation
    * @param {(string | number)[]} userIds
+   * @param {{ removeMessages?: boolean }} [options] for one user: also deletes their messages and reactions here
    */
-  async ban(conversation, userIds) {
-    return this.#change(conversation, "conversation:ban", { user_ids: userIds.map(checkedUser) });
+  async ban(conversation, userIds, { removeMessages } = {}) {
+    const data = { user_ids: userIds.map(checkedUser), ...(removeMessages && { remove_messages: true }) };
+    return this.#change(conversation, "conversation:ban", data);
   }
 
   /**

@@ -53,7 +53,7 @@ export function emptied(message, atMs) {
  * @returns {Event}
  */
 export function withoutContent(event) {
-  return event.kind === "reaction" ? { ...omit(event, ["emoji", "change"]), kind: "unknown" } : omit(event, CONTENT);
+  return event.kind === "reaction" ? { ...omit(event, ["emoji", "change", "poll", "count"]), kind: "unknown" } : omit(event, CONTENT);
 }
 
 /**
@@ -65,6 +65,9 @@ export function keptByEdit(message) {
   return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders", "media"]), attachments: attachmentsOf(message) };
 }
 
+/** Whether a reaction has the form of a vote in a poll, such as `1. Pizza`. */
+export const isVote = (/** @type {string} */ emoji) => /^[1-9]\d?\.( |$)/.test(emoji);
+
 export const hasContent = (/** @type {Event} */ event) => CONTENT.some((name) => name in event);
 
 /**
@@ -73,11 +76,12 @@ export const hasContent = (/** @type {Event} */ event) => CONTENT.some((name) =>
  * @param {string} emoji
  * @param {"add" | "remove" | undefined} change
  * @param {boolean} isMine
+ * @param {number} [total] the emoji's new count, if the server has given it
  * @returns {Reaction[]}
  */
-export function changeReactions(reactions, emoji, change, isMine) {
+export function changeReactions(reactions, emoji, change, isMine, total) {
   const before = reactions.find((reaction) => reaction.emoji === emoji) ?? { emoji, count: 0, mine: false };
-  const count = before.count + (change === "remove" ? -1 : 1);
+  const count = total ?? before.count + (change === "remove" ? -1 : 1);
   const mine = isMine ? change !== "remove" : before.mine;
   const others = reactions.filter((reaction) => reaction.emoji !== emoji);
   if (count <= 0) return others;
@@ -92,7 +96,13 @@ function edited(message, event) {
   // An edit without content was emptied by the server, or the user may not read it.
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
-  return { ...omit(message, CONTENT), ...pick(message, BACK_END_FIELDS), ...content, edited_at_ms: event.created_at_ms };
+  return { ...omit(message, CONTENT), ...pick(message, BACK_END_FIELDS), ...content, ...voided(message), edited_at_ms: event.created_at_ms };
+}
+
+/** An edit voids the votes that the server has counted. */
+function voided(/** @type {Event} */ { poll, reactions = [] }) {
+  if (!poll?.voters) return {};
+  return { poll: { ...poll, voters: 0, was_reset: true }, reactions: reactions.filter((it) => !isVote(it.emoji)) };
 }
 
 /**
@@ -109,10 +119,11 @@ function replied(message, { id, seq, sender_id, created_at_ms }) {
  * @param {Event} event
  * @param {boolean} isMine
  */
-function reacted(message, event, isMine) {
+function reacted(message, { emoji = "", change, count, poll }, isMine) {
   if (message.deleted_at_ms) return message;
-  const reactions = changeReactions(message.reactions ?? [], event.emoji ?? "", event.change, isMine);
-  return { ...message, reactions };
+  const reactions = changeReactions(message.reactions ?? [], emoji, change, isMine, count ?? undefined);
+  // After a vote that the server has not counted, the sums are no longer the result.
+  return { ...(isVote(emoji) ? omit(message, ["poll"]) : message), reactions, ...(poll && { poll }) };
 }
 
 /**

@@ -15,6 +15,8 @@ const PAGE_EVENTS = 50;
 export const SMALL_ROOM_VIEWERS_MAX = 100;
 const OWN_REACTIONS_EVENTS = 200;
 const TIMER_MAX_MS = 3_600_000;
+/** A link to a file that expires sooner is replaced. */
+export const LINK_MARGIN_MS = 60_000;
 
 export class RoomFeed {
   emitter = /** @type {Emitter<RoomEvents>} */ (new Emitter());
@@ -34,6 +36,11 @@ export class RoomFeed {
   streams = new Map();
   /** @type {((update: RoomUpdate) => void) | undefined} gets each update, without the events that were known */
   onUpdate;
+  /** @type {(() => void) | undefined} */
+  onLinksExpiring;
+  #pageAtMs = 0;
+  /** It differs between visitors, so that they do not all ask at once. */
+  #linkMarginMs = (LINK_MARGIN_MS * (1 + Math.random())) / 2;
   #session;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -55,6 +62,8 @@ export class RoomFeed {
     const before = this.window;
     this.window = new MessageWindow(this.#session.userId ?? "", page);
     this.window.keepEarlier(before);
+    this.#keepPinned(page.pinned);
+    this.#pageAtMs = Date.now();
     this.#take(page);
     if (
       this.#session.userId &&
@@ -68,12 +77,20 @@ export class RoomFeed {
   applyUpdate(/** @type {RoomUpdate} */ update) {
     if (this.state !== "watching") return;
     for (const delta of update.deltas ?? []) this.#applyDelta(delta);
-    const events = (update.events ?? []).filter((it) => this.window.add(it));
-    for (const event of events) {
+    const totals = (update.totals ?? []).map((total) => asVote(total, this.id));
+    /** @type {Event[]} */
+    const events = [];
+    // The sort is stable, so the user's own vote goes before the total with the same `seq`.
+    for (const event of [...(update.events ?? []), ...totals].sort((a, b) => a.seq - b.seq)) {
+      if (!this.window.add(event) || totals.includes(event)) continue;
+      events.push(event);
       this.streams.delete(streamKey(event));
       this.name = event.name ?? this.name;
       this.settings = event.settings ?? this.settings;
+      if (event.settings) this.#keepPinned();
     }
+    if (update.pinned) this.#keepPinned(update.pinned);
+    if (update.own_votes) this.#markOwn(update.own_votes);
     this.#take(update);
     this.onUpdate?.({ ...update, events });
     for (const signal of update.signals ?? []) this.emitter.emit("signal", signal);
@@ -121,18 +138,29 @@ export class RoomFeed {
   /** A page is the same for all viewers, so it does not show which reactions are the user's. */
   async #loadOwnReactions(/** @type {number} */ lastSeq) {
     const { events } = await this.#history(lastSeq + 1, OWN_REACTIONS_EVENTS);
-    this.window.change((event) => {
-      const own = events.find(({ id }) => id === event.id)?.reactions?.filter((it) => it.mine);
-      if (!own?.length || !event.reactions) return event;
-      return {
-        ...event,
-        reactions: event.reactions.map((it) => ({
-          ...it,
-          mine: it.mine || own.some(({ emoji }) => emoji === it.emoji),
-        })),
-      };
-    });
+    const ownOf = (/** @type {Event} */ { id, reactions = [] }) =>
+      reactions.flatMap(({ emoji, mine }) => (mine ? { message_id: id, emoji } : []));
+    this.#markOwn(events.flatMap(ownOf));
     this.#changed();
+  }
+
+  #markOwn(/** @type {{ message_id: string, emoji: string }[]} */ reactions) {
+    this.window.change((event) => {
+      const own = reactions.filter((it) => it.message_id === event.id).map((it) => it.emoji);
+      if (own.length === 0 || !event.reactions) return event;
+      return { ...event, reactions: event.reactions.map((it) => ({ ...it, mine: it.mine || own.includes(it.emoji) })) };
+    });
+  }
+
+  #keepPinned(/** @type {RoomUpdate["pinned"]} */ pushed = undefined) {
+    this.window.keepPinned(this.settings?.pinned?.map((it) => it.message_id) ?? [], pushed);
+  }
+
+  /** When a visitor needs a new page, because only that renews the links to files. The last one did not have the older links. */
+  get #renewsAtMs() {
+    if (this.#session.userId !== null || this.state !== "watching") return Infinity;
+    const ends = [...this.files.values()].map((it) => it.expires_at_ms ?? Infinity);
+    return Math.min(...ends.filter((it) => it > this.#pageAtMs + 2 * LINK_MARGIN_MS)) - this.#linkMarginMs;
   }
 
   /** A stream whose beginning was missed shows only as its finished message. */
@@ -145,7 +173,7 @@ export class RoomFeed {
   #take(/** @type {Pick<RoomUpdate, "users" | "files" | "viewers">} */ { users = [], files = [], viewers }) {
     for (const user of users) this.users.set(user.user_id, user);
     for (const file of files) this.files.set(file.key, file);
-    const events = this.window.messages;
+    const events = [...this.window.messages, ...this.window.pinned];
     retain(this.users, new Set(events.map((event) => event.sender_id)));
     retain(this.files, new Set(events.flatMap((event) => event.attachments ?? []).map((file) => file.key)));
     this.viewers = viewers;
@@ -157,19 +185,41 @@ export class RoomFeed {
     const nowMs = Date.now();
     this.window.change((event) => timed(event, { me: "", readNo: Infinity, nowMs }));
     for (const [key, stream] of this.streams) if (stream.expiresAtMs <= nowMs) this.streams.delete(key);
-    const ends = [
-      ...this.window.messages.flatMap((it) => it.disappears_at_ms ?? []),
+    if (this.#renewsAtMs <= nowMs) {
+      this.#pageAtMs = nowMs;
+      this.onLinksExpiring?.();
+    }
+    const nextMs = Math.min(
+      this.#renewsAtMs,
+      ...[...this.window.messages, ...this.window.pinned].flatMap((it) => it.disappears_at_ms ?? []),
       ...[...this.streams.values()].map((it) => it.expiresAtMs),
-    ];
+    );
     if (this.#timer !== undefined) clearTimeout(this.#timer);
-    if (ends.length > 0)
-      this.#timer = setTimeout(() => this.#changed(), Math.min(TIMER_MAX_MS, Math.min(...ends) - nowMs));
+    if (nextMs < Infinity) this.#timer = setTimeout(() => this.#changed(), Math.min(TIMER_MAX_MS, nextMs - nowMs));
     this.version++;
     this.emitter.emit("change");
   }
 }
 
 const streamKey = (/** @type {Event | StreamDelta} */ it) => `${it.sender_id}\n${it.temp_id}`;
+
+/**
+ * A total as the vote that left it, by nobody.
+ * @param {NonNullable<RoomUpdate["totals"]>[number]} total
+ * @param {string} conversation_id
+ * @returns {Event}
+ */
+function asVote(total, conversation_id) {
+  const envelope = {
+    id: `total-${total.seq}`,
+    conversation_id,
+    sender_id: "",
+    temp_id: "",
+    message_no: 0,
+    created_at_ms: 0,
+  };
+  return { ...envelope, kind: "reaction", ...total };
+}
 
 function retain(/** @type {Map<string, unknown>} */ map, /** @type {Set<string>} */ keys) {
   for (const key of map.keys()) if (!keys.has(key)) map.delete(key);

@@ -5,12 +5,10 @@
 
 import { defaultSettings } from "../model/fields.js";
 import { isDirectId } from "../model/ids.js";
-import { SMALL_ROOM_VIEWERS_MAX } from "./feed.js";
+import { LINK_MARGIN_MS, SMALL_ROOM_VIEWERS_MAX } from "./feed.js";
 import { ROOMS_LEVEL } from "./room.js";
 import { WindowLog } from "./window-log.js";
 
-/** A pushed link that expires sooner is not used, if the user can ask for another. */
-const LINK_MARGIN_MS = 60_000;
 /** The server has counted a heart within this time, or has dropped it. */
 const HEART_ECHO_MS = 3_000;
 

@@ -58,6 +58,15 @@ export class Room {
     return this.#feed.window.messages.filter((it) => !this.#session.isBlocked?.(it.sender_id));
   }
 
+  /** The pinned messages, the last one first, also those from before `messages`. */
+  get pinned() {
+    const held = [
+      ...this.messages,
+      ...this.#feed.window.pinned.filter((it) => !this.#session.isBlocked?.(it.sender_id)),
+    ];
+    return (this.settings?.pinned ?? []).flatMap((pin) => held.find((it) => it.id === pin.message_id) ?? []).reverse();
+  }
+
   /**
    * The messages that the back end is still writing, each with its `text` so far.
    * @returns {StreamDelta[]}
@@ -116,14 +125,22 @@ export class Room {
     return this.#write("dm:delete", { message_id: message.id });
   }
 
-  /** With over 100 viewers, the user's reactions from before the last page lack `mine`. */
+  /** With over 100 viewers, the user's reactions from before the last page lack `mine`. Votes in polls have it. */
   react(/** @type {Event} */ message, /** @type {string} */ emoji, /** @type {"add" | "remove"} */ change = "add") {
     return this.#write("dm:react", { message_id: message.id, emoji, change });
   }
 
   /** Only for admins. */
-  ban(/** @type {string} */ userId) {
-    return this.#write("conversation:ban", { user_ids: [checkedUser(userId)] });
+  removeReaction(/** @type {Event} */ message, /** @type {string} */ emoji, /** @type {string} */ userId) {
+    return this.#write("dm:react", { message_id: message.id, emoji, change: "remove", user_id: checkedUser(userId) });
+  }
+
+  /** Only for admins. `removeMessages` also deletes the user's messages and reactions here. */
+  ban(/** @type {string} */ userId, { removeMessages = false } = {}) {
+    return this.#write("conversation:ban", {
+      user_ids: [checkedUser(userId)],
+      ...(removeMessages && { remove_messages: true }),
+    });
   }
 
   /** Sends a heart, which may be lost. */

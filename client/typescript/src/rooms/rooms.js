@@ -32,6 +32,7 @@ export class Rooms {
   feed(/** @type {string} */ conversationId) {
     const feed = new RoomFeed(conversationId.toUpperCase(), this.#session);
     this.#feeds.add(feed);
+    feed.onLinksExpiring = () => void this.#request(feed.id);
     feed.emitter.on("ended", () => {
       this.#feeds.delete(feed);
       if (this.#of(feed.id).length > 0) return;
@@ -68,9 +69,16 @@ export class Rooms {
   }
 
   async #request(/** @type {string} */ id) {
+    const watch = (options = {}) =>
+      patiently(
+        async () =>
+          this.#of(id).length > 0 &&
+          this.#session.connection.request("room:watch", { conversation_id: id, ...options }),
+      );
     try {
-      await patiently(
-        async () => this.#of(id).length > 0 && this.#session.connection.request("room:watch", { conversation_id: id }),
+      // A router of 0.5 knows no totals.
+      await watch({ totals: true }).catch((error) =>
+        asError(error).code === "bad_request" ? watch() : Promise.reject(error),
       );
     } catch (thrown) {
       const { code = "internal" } = asError(thrown);

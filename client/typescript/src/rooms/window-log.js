@@ -45,6 +45,6 @@ export class WindowLog extends Log {
 
   /** @override */
   find(/** @type {string} */ id) {
-    return this.#held.find((event) => event.id === id) ?? null;
+    return [...this.#held, ...this.window.pinned].find((event) => event.id === id) ?? null;
   }
 }

@@ -2,7 +2,8 @@
 
 import { revise, targetOf } from "../model/revise.js";
 
-/** @import { Event, HistoryPage } from "../protocol.js" */
+/** @import { Event, HistoryPage, RoomUpdate } from "../protocol.js" */
+/** `asOf` is the last event that the message includes. @typedef {{ message: Event, asOf: number }} Entry */
 
 /** Earlier pages add to it. */
 const MESSAGES_MAX = 300;
@@ -13,8 +14,12 @@ const [DELETIONS_MAX, REVISIONS_MAX] = [1_000, 200];
 const isShown = (/** @type {Event} */ event) => event.kind === "message" && event.deleted_at_ms === undefined;
 
 export class MessageWindow {
-  /** @type {{ message: Event, asOf: number }[]} `asOf` is the last event that a message includes */
+  /** @type {Entry[]} */
   #entries = [];
+  /** @type {Entry[]} the pinned messages from before the window */
+  #pins = [];
+  /** @type {Set<string>} */
+  #pinnedIds = new Set();
   #capacity = MESSAGES_MAX;
   /** @type {Event[] | null} the events that arrive while an earlier page loads */
   #meanwhile = null;
@@ -41,6 +46,11 @@ export class MessageWindow {
     return this.#entries.map((entry) => entry.message);
   }
 
+  /** The pinned messages that have left `messages`, or were never among them. */
+  get pinned() {
+    return this.#pins.map((entry) => entry.message);
+  }
+
   get lastSeq() {
     return this.#lastSeq;
   }
@@ -58,6 +68,19 @@ export class MessageWindow {
     [this.#capacity, this.firstSeq, this.hasEarlier] = [before.#capacity, before.firstSeq, before.hasEarlier];
   }
 
+  /**
+   * Keeps these messages when they leave the window.
+   * @param {string[]} ids
+   * @param {RoomUpdate["pinned"]} [pushed] those of them that a push has brought
+   */
+  keepPinned(ids, pushed) {
+    this.#pinnedIds = new Set(ids);
+    const held = new Set([...this.messages, ...this.pinned].map((it) => it.id));
+    for (const message of pushed?.events ?? [])
+      if (!held.has(message.id)) this.#pins.push({ message, asOf: pushed?.last_seq ?? 0 });
+    this.#pins = this.#pins.filter((it) => this.#pinnedIds.has(it.message.id));
+  }
+
   /** Applies a live event, and returns whether it is new. */
   add(/** @type {Event} */ event) {
     if (event.seq <= this.#lastSeq) return false;
@@ -68,7 +91,8 @@ export class MessageWindow {
     else if (event.message_id) this.#revisions = [...this.#revisions, event].slice(-REVISIONS_MAX);
     if (isShown(event)) this.#entries.push({ message: event, asOf: event.seq });
     if (!this.#meanwhile && this.#entries.length > this.#capacity) {
-      this.#entries = this.#entries.slice(-this.#capacity);
+      const left = this.#entries.splice(0, this.#entries.length - this.#capacity);
+      this.#pins.push(...left.filter((it) => this.#pinnedIds.has(it.message.id)));
       this.firstSeq = this.#entries[0].message.seq;
       this.hasEarlier = true;
     }
@@ -91,6 +115,7 @@ export class MessageWindow {
         this.firstSeq = Math.min(this.firstSeq, earlier.firstSeq);
         this.hasEarlier = earlier.hasEarlier;
       }
+      this.#pins = this.#pins.filter((it) => it.message.seq < this.firstSeq);
       for (const event of this.#meanwhile) this.#revise(event);
     } finally {
       this.#meanwhile = null;
@@ -99,13 +124,14 @@ export class MessageWindow {
 
   /** Replaces each message, and drops those that are then deleted. */
   change(/** @type {(message: Event) => Event} */ change) {
-    for (const entry of this.#entries) entry.message = change(entry.message);
+    for (const entry of [...this.#entries, ...this.#pins]) entry.message = change(entry.message);
+    this.#pins = this.#pins.filter((entry) => isShown(entry.message));
     this.#entries = this.#entries.filter((entry) => isShown(entry.message));
   }
 
   #revise(/** @type {Event} */ event) {
     const id = targetOf(event)?.id;
-    const entry = this.#entries.find((it) => it.message.id === id && it.asOf < event.seq);
+    const entry = [...this.#entries, ...this.#pins].find((it) => it.message.id === id && it.asOf < event.seq);
     if (!entry) return;
     entry.asOf = event.seq;
     this.change((message) => (message.id === id ? revise(message, event, this.#me) : message));

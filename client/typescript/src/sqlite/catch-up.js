@@ -105,16 +105,16 @@ export class CatchUp {
   }
 
   async #refresh(/** @type {Conversation} */ conversation, /** @type {number} */ seq) {
-    await this.#fetch(conversation, seq, 1, async (log, { events: [{ id, reactions }], last_seq: asOf }) => {
+    await this.#fetch(conversation, seq, 1, async (log, { events: [{ id, reactions, poll }], last_seq: asOf }) => {
       const [stored] = await log.where("id = ?", id);
       // Only the reactions are copied, so they must be as of the same `seq` as the stored message.
       const isSameVersion = log.state.runs[0]?.last === asOf && (conversation.log.lastSeq || asOf) === asOf;
       if (stored && !isSameVersion) return void this.#stuck.add(conversation.id);
       log.state.stale = log.state.stale.filter((it) => it !== seq);
       if (!stored) return;
-      conversation.log.change((it) => (it.id === id ? { ...it, reactions } : it));
+      conversation.log.change((it) => (it.id === id ? { ...it, reactions, ...(poll && { poll }) } : it));
       conversation.log.change((it) => (it.kind === "reaction" && it.message_id === id ? withoutContent(it) : it));
-      await log.add([{ event: { ...stored.event, reactions }, asOf }]);
+      await log.add([{ event: { ...stored.event, reactions, ...(poll && { poll }) }, asOf }]);
       // One of these reaction events is the erased user's.
       await log.emptyReactions(seq);
     });

@@ -1,11 +1,12 @@
 // What a menu offers for a message and for a conversation. The server enforces its own rules; these hide what it would refuse.
 
 import { readersOf } from "../model/progress.js";
+import { isVote } from "../model/revise.js";
 import { deleteAnswer } from "./answers.js";
 import { typeOf } from "./content.js";
 import { isEncryptionRefused } from "./encryption.js";
 import { placeOf } from "./places.js";
-import { pollFormOf } from "./polls/format.js";
+import { CLOSING, pollFormOf } from "./polls/format.js";
 import { audienceRightOf } from "./rooms.js";
 import { whereIs } from "./unsent.js";
 
@@ -40,8 +41,10 @@ export function messageActions(client, chat, message, options = {}) {
   const isEditable = isPlain && !answer && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
   const isChangeable = isUnsent || (isSent && !event.locked);
   const vote = mayVote(chat, message);
+  const hasUnlistedVoters = message.poll?.listsVoters === false && message.poll.voterCount > 0;
   const hasAccount = !client.rooms?.isVisitor;
   const isOthers = isSent && hasAccount && !mine && !message.fromApp;
+  const moderates = may.moderate && client.features.hasReactionRules;
   const senderRole = conversation.members?.get(message.sender)?.role ?? "member";
   /** @type {{ block?: boolean, ban?: boolean }} A room's writers are in no list of members, so their messages offer these. */
   const aboutSender = conversation.isRoom
@@ -65,11 +68,12 @@ export function messageActions(client, chat, message, options = {}) {
     reply: isSent && canWrite,
     react: isSent && mayReact(chat),
     vote,
-    closePoll: vote && mine,
+    closePoll: vote && (mine || moderates),
     copy: isPlain && Boolean(message.text),
     // A copy of a poll would have none of its votes.
     forward: isSent && hasAccount && isPlain && isReadable && isOneText && !pollFormOf(message),
-    whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
+    whoReacted:
+      isSent && isMember && client.features.hasAppRules && (message.reactions.length > 0 || hasUnlistedVoters),
     pin: isSent && (may.pin ?? may.change),
     edit: isChangeable && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
     delete: isUnsent || (isChangeable && (mine ? conversation.isActive : may.moderate)),
@@ -159,6 +163,26 @@ export function readBy(client, { members }, { mine, event }) {
  * @param {string} emoji
  */
 export const hasReacted = ({ reactions }, emoji) => reactions.some((it) => it.emoji === emoji && it.mine);
+
+/**
+ * The reactions to offer in a conversation; `undefined` for any emoji.
+ * @param {Pick<Conversation, "settings">} conversation
+ * @param {string[]} [ofApp] the app's own choice, for conversations without a list
+ */
+export const reactionChoices = ({ settings }, ofApp) =>
+  settings.reactions === "listed" ? (settings.reaction_list ?? []) : ofApp;
+
+/**
+ * Which of a person's reactions the user can take away with `client.removeReaction`. Votes are not offered.
+ * @param {Client} client
+ * @param {Pick<ConversationInfo, "may">} chat
+ * @param {import("../index.js").Event} message
+ * @param {string[]} emojis
+ */
+export function removableReactions(client, { may }, { poll }, emojis) {
+  if (!may.moderate || !client.features.hasReactionRules) return [];
+  return emojis.filter((it) => !poll || !(isVote(it) || it === CLOSING));
+}
 
 /**
  * Adds a reaction, or takes back the user's own.

@@ -24,7 +24,7 @@ export { closePoll, vote } from "./polls/index.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
 export { messageOf } from "./quotes.js";
 export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
-export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, roomNoticeOf, roomView } from "./rooms.js";
+export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, isTooLong, roomNoticeOf, roomView } from "./rooms.js";
 export { localDayOf } from "./rows.js";
 export { searchInType } from "./search.js";
 export { share } from "./share.js";

@@ -49,9 +49,11 @@ function pinsOf(client, conversation, expireAt) {
   const { isMember, joinedSeq, settings } = conversation;
   const quotes = quotesOf(client, conversation);
   const pins = isMember ? settings.pinned.map((it) => ({ id: it.message_id, seq: it.message_seq })) : [];
+  // A crowd has only the pins that the room's pushes bring, or each of its viewers would fetch the others.
+  const fetches = !(conversation.isOnlyWatched && conversation.room?.isCrowded && client.features.hasReactionRules);
   return pins.reverse().filter((pin) => {
     const event = quotes.find(pin.id);
-    const isGone = event ? event.deleted_at_ms !== undefined : quotes.isUnreadable(pin.id);
+    const isGone = event ? event.deleted_at_ms !== undefined : !fetches || quotes.isUnreadable(pin.id);
     if (!isGone) expireAt?.(event?.disappears_at_ms ?? Infinity);
     return !isGone && pin.seq >= joinedSeq && !isDeleted(client, conversation, pin);
   });

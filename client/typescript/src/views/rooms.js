@@ -15,6 +15,7 @@ const [BURST_MAX, FLYING_MAX] = [8, 24];
 /** Hearts come in batches, which are spread over this time. */
 const BURST_MS = 600;
 export const HEART_FLIGHT_MS = 2_000;
+const [FOLDED_LINES, FOLDED_LENGTH] = [6, 500];
 /** The choices for slow mode. */
 export const SLOW_MODE_SECONDS = [0, 5, 10, 30, 60, 300];
 
@@ -97,4 +98,12 @@ export function roomNoticeOf(client, { conversation, readOnly, settings }) {
 export function heartsToDraw(count, flying) {
   const length = Math.max(0, Math.min(count, BURST_MAX, FLYING_MAX - flying));
   return Array.from({ length }, (_, index) => ({ delayMs: (index * BURST_MS) / length, drift: 2 * Math.random() - 1 }));
+}
+
+/** Whether a live layout shows only the beginning of this message, until the user asks for more. */
+export function isTooLong(
+  /** @type {import("./rows.js").MessageRow} */ { text = "", poll, place, answer, isStreaming },
+) {
+  if (poll || place || answer || isStreaming) return false;
+  return text.length > FOLDED_LENGTH || text.split("\n").length > FOLDED_LINES;
 }

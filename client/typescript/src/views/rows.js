@@ -6,7 +6,7 @@ import { isComingOrGoing } from "../model/timeline.js";
 import { shownAnswerOf } from "./answers.js";
 import { eventsOfRow } from "./following.js";
 import { placeOf } from "./places.js";
-import { pollFields } from "./polls/index.js";
+import { lacksVotes, pollFields } from "./polls/index.js";
 import { votesOf } from "./polls/votes.js";
 import { messageOf, quotesOf } from "./quotes.js";
 
@@ -95,7 +95,7 @@ export function loadMissing(client, conversation, rows, loaded) {
   if (conversation.isOnlyWatched) return;
   for (const { answer } of messages) if (answer) client.answers.complete(conversation, answer);
   votesOf(client, conversation).want(
-    messages.flatMap((it) => (it.poll?.isProvisional && it.seq) || []),
+    messages.flatMap((it) => (it.poll && lacksVotes(it.poll) && it.seq) || []),
     loaded,
   );
 }

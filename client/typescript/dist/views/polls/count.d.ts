@@ -6,7 +6,7 @@
  * @property {string} text
  * @property {number} count
  * @property {number} share of the voters, from 0 to 1
- * @property {string[]} voters their ids; empty while the result is provisional
+ * @property {string[]} voters their ids; empty unless the poll `listsVoters`
  * @property {boolean} isChosen by the user
  * @property {string} reaction what a vote for it is sent as
  * @property {boolean} hasReacted the user has that reaction, whether it counts or not
@@ -20,8 +20,17 @@
  * @property {boolean} isClosed
  * @property {boolean} isLate the user has voted after the close
  * @property {boolean} isReset an edit has voided votes
- * @property {boolean} isProvisional these are the server's counts of reactions, because the events are not here
+ * @property {boolean} isProvisional these are sums of reactions, because the server has no result and the events are not here
+ * @property {boolean} listsVoters
  */
+/**
+ * The server's result, with the user's changes that it does not include yet.
+ * @param {PollForm} form
+ * @param {Pick<Event, "poll" | "reactions">} message
+ * @param {VoteEvent[]} unsent
+ * @returns {PollResult}
+ */
+export function resultOf(form: PollForm, { poll, reactions }: Pick<Event, "poll" | "reactions">, unsent: VoteEvent[]): PollResult;
 /**
  * @param {PollForm} form
  * @param {VoteEvent[]} events all since the poll
@@ -50,7 +59,7 @@ export type PollOption = {
      */
     share: number;
     /**
-     * their ids; empty while the result is provisional
+     * their ids; empty unless the poll `listsVoters`
      */
     voters: string[];
     /**
@@ -81,10 +90,11 @@ export type PollResult = {
      */
     isReset: boolean;
     /**
-     * these are the server's counts of reactions, because the events are not here
+     * these are sums of reactions, because the server has no result and the events are not here
      */
     isProvisional: boolean;
+    listsVoters: boolean;
 };
 import type { PollForm } from "./format.js";
-import type { Reaction } from "../../index.js";
 import type { Event } from "../../index.js";
+import type { Reaction } from "../../index.js";

@@ -14,7 +14,7 @@ export function pollMessage({ question, options, multiple }: {
  * @returns {PollForm | undefined}
  */
 export function pollFormOf(message: Partial<MessageItem>): PollForm | undefined;
-/** The reaction with which its author closes a poll. */
+/** The reaction that closes a poll. */
 export const CLOSING: "\uD83D\uDCCA\uD83D\uDD12";
 export namespace POLL_LIMITS {
     let options: number;

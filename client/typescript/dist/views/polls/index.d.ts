@@ -1,5 +1,3 @@
-/** @import { Client, Conversation, MessageItem } from "../../index.js" */
-/** `hasPlainVotes`: it is in an encrypted chat, and the server sees the votes. @typedef {import("./count.js").PollResult & { hasPlainVotes: boolean }} Poll */
 /**
  * What a poll adds to its row. Its votes are not among the reactions.
  * @param {Client} client
@@ -22,12 +20,13 @@ export function vote(client: Client, conversation: Conversation, { event, poll }
     poll?: Poll;
 }, index: number): Promise<void>;
 /**
- * Ends the user's own poll for good.
+ * Ends a poll for good. Its author and admins may.
  * @param {Client} client
  * @param {Conversation} conversation
  * @param {MessageItem} message
  */
 export function closePoll(client: Client, conversation: Conversation, { event }: MessageItem): Promise<void>;
+export function lacksVotes({ isProvisional, listsVoters, voterCount }: Poll): boolean;
 /**
  * `hasPlainVotes`: it is in an encrypted chat, and the server sees the votes.
  */

@@ -81,6 +81,7 @@ export function errorText(t: Words, error: unknown): string;
 export function votersText(client: Names, t: Words, { voters }: import("../polls/count.js").PollOption): string;
 export function pinnedTexts(t: Words, { message, number, count }: import("../pins.js").PinnedBar): {
     title: string;
+    link: string | undefined;
     text: string;
 };
 export type Summarised = Partial<MessageItem> & {

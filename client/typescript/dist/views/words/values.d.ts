@@ -47,6 +47,12 @@ export namespace TEXT_VALUES {
     export function remove(name: string): {
         name: string;
     };
+    export function removeReaction(name: string): {
+        name: string;
+    };
+    export function openSite(name: string): {
+        name: string;
+    };
     export function slowMode(duration: string): {
         duration: string;
     };

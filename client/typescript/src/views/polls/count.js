@@ -1,6 +1,7 @@
-// A poll's result, from its reactions in the order of the log. Pure.
+// A poll's result. Pure.
 //
-// The server's counts of reactions cannot give it: they include a person's replaced vote until it is removed, and votes after the close.
+// The server counts the votes. Of a poll with votes from before it did so, the sums of reactions include replaced and late votes. That
+// one is counted from its reactions in the order of the log.
 
 import { CLOSING, reactionKey } from "./format.js";
 
@@ -12,7 +13,7 @@ import { CLOSING, reactionKey } from "./format.js";
  * @property {string} text
  * @property {number} count
  * @property {number} share of the voters, from 0 to 1
- * @property {string[]} voters their ids; empty while the result is provisional
+ * @property {string[]} voters their ids; empty unless the poll `listsVoters`
  * @property {boolean} isChosen by the user
  * @property {string} reaction what a vote for it is sent as
  * @property {boolean} hasReacted the user has that reaction, whether it counts or not
@@ -26,8 +27,36 @@ import { CLOSING, reactionKey } from "./format.js";
  * @property {boolean} isClosed
  * @property {boolean} isLate the user has voted after the close
  * @property {boolean} isReset an edit has voided votes
- * @property {boolean} isProvisional these are the server's counts of reactions, because the events are not here
+ * @property {boolean} isProvisional these are sums of reactions, because the server has no result and the events are not here
+ * @property {boolean} listsVoters
  */
+
+/**
+ * The server's result, with the user's changes that it does not include yet.
+ * @param {PollForm} form
+ * @param {Pick<Event, "poll" | "reactions">} message
+ * @param {VoteEvent[]} unsent
+ * @returns {PollResult}
+ */
+export function resultOf(form, { poll, reactions = [] }, unsent) {
+  const sums = form.options.map((option) => reactions.find((it) => reactionKey(it.emoji) === option.reaction));
+  const before = sums.map((it) => it?.mine ?? false);
+  let [chosen, isClosed] = [before, poll?.closed ?? false];
+  for (const { emoji = "", change } of unsent) {
+    const [isAdded, index] = [change !== "remove", form.options.findIndex((it) => it.reaction === reactionKey(emoji))];
+    if (index >= 0 && !isClosed)
+      chosen = chosen.map((was, at) => (at === index ? isAdded : was && (form.multiple || !isAdded)));
+    isClosed ||= isAdded && reactionKey(emoji) === CLOSING;
+  }
+  const voterCount = (poll?.voters ?? 0) + Number(chosen.includes(true)) - Number(before.includes(true));
+  const options = form.options.map((option, index) => {
+    const isChosen = chosen[index];
+    const count = (sums[index]?.count ?? 0) + Number(isChosen) - Number(before[index]);
+    return { ...option, voters: [], count, share: count / (voterCount || 1), isChosen, hasReacted: isChosen };
+  });
+  const isReset = poll?.was_reset ?? false;
+  return { ...form, options, voterCount, isClosed, isLate: false, isReset, isProvisional: false, listsVoters: false };
+}
 
 /**
  * @param {PollForm} form
@@ -75,7 +104,16 @@ export function countVotes(form, events, { author, me }) {
     isChosen: voters[index].includes(me),
     hasReacted: reacted.has(index),
   }));
-  return { ...form, options, voterCount: cast.length, isClosed, isLate, isReset, isProvisional: false };
+  return {
+    ...form,
+    options,
+    voterCount: cast.length,
+    isClosed,
+    isLate,
+    isReset,
+    isProvisional: false,
+    listsVoters: true,
+  };
 }
 
 /**
@@ -99,5 +137,6 @@ export function estimateVotes(form, reactions) {
     isLate: false,
     isReset: false,
     isProvisional: true,
+    listsVoters: false,
   };
 }

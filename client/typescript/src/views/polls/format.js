@@ -17,9 +17,9 @@ import { dataOf, oneLine } from "../content.js";
 /** @typedef {{ question: string, options: { text: string, reaction: string }[], multiple: boolean }} PollForm */
 
 const TYPE = "tertulia.poll";
-/** The reaction with which its author closes a poll. */
+/** The reaction that closes a poll. */
 export const CLOSING = "📊🔒";
-/** One person can have 16 reactions to a message. Lengths are in UTF-16 units, as text fields count them. */
+/** Lengths are in UTF-16 units, as text fields count them. */
 export const POLL_LIMITS = { options: 12, questionLength: 300, optionLength: 100 };
 const REACTION_BYTES_MAX = 64;
 
@@ -37,7 +37,9 @@ export function pollMessage({ question, options, multiple = false }) {
   if (texts.length > countMax || title.length > questionLength || texts.some((it) => it.length > optionLength))
     throw failure("too_long", `a poll is limited to ${JSON.stringify(POLL_LIMITS)}`);
   const lines = [`📊 ${title}`, ...texts.map((text, index) => `${index + 1}. ${text}`)];
-  return { content: lines.join("\n"), payload: { type: TYPE, multiple } };
+  const payload = { type: TYPE, multiple };
+  // The server cannot read an encrypted poll, so it gets the rules in `custom`.
+  return { content: lines.join("\n"), payload, custom: { ...payload, options: texts.length } };
 }
 
 /**

@@ -1,11 +1,15 @@
 // Polls: their state in a row, voting and closing.
 
-import { countVotes, estimateVotes } from "./count.js";
+import { isVote } from "../../model/revise.js";
+import { countVotes, estimateVotes, resultOf } from "./count.js";
 import { CLOSING, pollFormOf, reactionKey } from "./format.js";
 import { votesOf } from "./votes.js";
 
 /** @import { Client, Conversation, MessageItem } from "../../index.js" */
 /** `hasPlainVotes`: it is in an encrypted chat, and the server sees the votes. @typedef {import("./count.js").PollResult & { hasPlainVotes: boolean }} Poll */
+
+/** The names come from the log, and a larger poll would take too long to replay with each vote. */
+const LISTED_VOTERS_MAX = 1_000;
 
 /**
  * What a poll adds to its row. Its votes are not among the reactions.
@@ -17,23 +21,47 @@ import { votesOf } from "./votes.js";
 export function pollFields(client, conversation, message) {
   const form = pollFormOf(message);
   if (!form) return undefined;
-  const { event, sender: author, reactions } = message;
+  const result = currentResult(client, conversation, message, form);
+  const own = [CLOSING, ...form.options.map((it) => it.reaction)];
+  return {
+    poll: { ...result, hasPlainVotes: message.isEncrypted || client.isEncrypted(conversation) },
+    reactions: message.reactions.filter((it) => !own.includes(reactionKey(it.emoji))),
+  };
+}
+
+/**
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {MessageItem} message
+ * @param {import("./format.js").PollForm} form
+ * @returns {import("./count.js").PollResult}
+ */
+function currentResult(client, conversation, { event, sender: author, reactions, failures }, form) {
   const me = client.userId;
-  // A room's window has the sums of reactions, and not each vote.
-  const stored = event ? !conversation.isOnlyWatched && votesOf(client, conversation).since(event) : [];
   const unsent = client
     .outgoing(conversation)
     .filter(({ type, state, data }) => type === "dm:react" && state !== "failed" && data.message_id === event?.id)
     .map(
       ({ data: { emoji, change } }) => /** @type {import("./count.js").VoteEvent} */ ({ sender_id: me, emoji, change }),
     );
-  const result = stored ? countVotes(form, [...stored, ...unsent], { author, me }) : estimateVotes(form, reactions);
-  const own = [CLOSING, ...form.options.map((it) => it.reaction)];
-  return {
-    poll: { ...result, hasPlainVotes: message.isEncrypted || client.isEncrypted(conversation) },
-    reactions: reactions.filter((it) => !own.includes(reactionKey(it.emoji))),
-  };
+  // A room's window has the sums of reactions, and not each vote.
+  const replays = !conversation.isOnlyWatched && (event?.poll?.voters ?? 0) <= LISTED_VOTERS_MAX;
+  const stored = event ? replays && votesOf(client, conversation).since(event) : [];
+  const replayed = stored && countVotes(form, [...stored, ...unsent], { author, me });
+  const hasBegun = event?.reactions?.some(({ emoji }) => isVote(emoji) || reactionKey(emoji) === CLOSING);
+  if (!event?.poll && (hasBegun || !client.features.hasReactionRules))
+    return replayed || estimateVotes(form, reactions);
+
+  const result = resultOf(form, event ?? {}, unsent);
+  const isLate = result.isClosed && failures.some(({ data }) => isVote(data.emoji ?? ""));
+  if (!replayed) return { ...result, isLate };
+  const options = result.options.map((option, index) => ({ ...option, voters: replayed.options[index].voters }));
+  return { ...result, options, isLate, listsVoters: true };
 }
+
+/** Whether a member needs the events since this poll, for its result or its voters' names. */
+export const lacksVotes = (/** @type {Poll} */ { isProvisional, listsVoters, voterCount }) =>
+  isProvisional || (!listsVoters && voterCount > 0 && voterCount <= LISTED_VOTERS_MAX);
 
 /**
  * Chooses an option, or takes back the user's vote for it. It works offline.
@@ -45,7 +73,8 @@ export function pollFields(client, conversation, message) {
 export async function vote(client, conversation, { event, poll }, index) {
   const option = poll?.options[index];
   if (!event || !poll || !option || poll.isClosed) return;
-  const replaced = poll.multiple ? [] : poll.options.filter((it) => it !== option && it.hasReacted);
+  const others = poll.multiple ? [] : poll.options.filter((it) => it !== option && it.hasReacted);
+  const replaced = client.features.hasReactionRules && !option.isChosen ? [] : others;
   const add = ({ reaction } = option) => client.react(conversation, event, reaction);
   const remove = ({ reaction } = option) => client.react(conversation, event, reaction, "remove");
   // The poll may close between two of these. In this order, the old vote or the new one counts then.
@@ -54,7 +83,7 @@ export async function vote(client, conversation, { event, poll }, index) {
 }
 
 /**
- * Ends the user's own poll for good.
+ * Ends a poll for good. Its author and admins may.
  * @param {Client} client
  * @param {Conversation} conversation
  * @param {MessageItem} message

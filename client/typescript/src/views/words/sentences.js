@@ -3,8 +3,8 @@
 import { setsTimer } from "../../model/disappear.js";
 import { APP_ID } from "../../model/ids.js";
 import { turnsEncryptionOn } from "../../model/timeline.js";
-import { plainText, truncate, withoutControls } from "../../text/index.js";
-import { fileKindOf, filesOf, isPhotoFile, typedPreview } from "../content.js";
+import { linksOf, parse, plainText, truncate, withoutControls } from "../../text/index.js";
+import { fileKindOf, filesOf, isPhotoFile, typedPreview, webHostOf } from "../content.js";
 import { placeOf } from "../places.js";
 import { pollFormOf } from "../polls/format.js";
 import { answerPreview, withoutLayout } from "./answers.js";
@@ -125,12 +125,13 @@ export const votersText = (client, t, { voters }) =>
   voters.length === 1 ? isolated(senderOf(client, t, voters[0])) : namesOf(client, t, voters, VOTERS_MAX);
 
 /**
- * The two lines of the bar with a pinned message.
+ * The two lines of the bar with a pinned message, and the message's first link to a site.
  * @param {Words} t
  * @param {import("../pins.js").PinnedBar} bar
  */
 export const pinnedTexts = (t, { message, number, count }) => ({
   title: count > 1 ? `${t.pinned} · ${t.position(number, count)}` : t.pinned,
+  link: message?.text && !message.isBlocked ? linksOf(parse(message.text, t.content)).find(webHostOf) : undefined,
   text: message ? summaryOf(t, message) : t.earlierMessage,
 });
 

@@ -45,6 +45,8 @@ export const TEXT_VALUES = {
   readBy: (/** @type {string} */ names) => ({ names }),
   replyingTo: actor,
   remove: (/** @type {string} */ name) => ({ name }),
+  removeReaction: (/** @type {string} */ name) => ({ name }),
+  openSite: (/** @type {string} */ name) => ({ name }),
   slowMode: (/** @type {string} */ duration) => ({ duration }),
   created: named,
   renamed: named,

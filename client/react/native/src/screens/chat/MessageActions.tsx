@@ -1,13 +1,12 @@
 import { useContext, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
-import { Linking } from "react-native";
 import { mayReact, maySendAgain, mayVote, toggleReaction, vote } from "tertulia-client/views";
 import { useClient, useComposerActions, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
-import { useBehavior } from "../behavior";
 import { useEncryption } from "../encryption";
 import { MessageActionsContext, type MessageActions } from "../message/context";
 import { mediaOf, PhotoViewer } from "../message/PhotoViewer";
 import { PartsContext } from "../parts";
+import { useOpenLink } from "../ui/links";
 import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
 import { playingMessageKey, stopPlayback } from "../voice/playback";
@@ -24,7 +23,7 @@ interface Props {
 }
 
 export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread, children }: Props) {
-  const [client, overlay, behavior] = [useClient(), useOverlay(), useBehavior()];
+  const [client, overlay] = [useClient(), useOverlay()];
   const composer = useComposerActions(chat.id, { thread });
   /** The open overlay's subject, and the keys of the messages that it shows. */
   const shown = useRef({ subject: "none", keys: [] as string[] });
@@ -55,9 +54,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
 
   const reveal = useStable((id: string) => onReveal?.(id));
   const openThread = useStable((id: string) => onThread?.(id));
-  const openLink = useStable(
-    (url: string) => void overlay.attempt(() => (behavior.openLink ? behavior.openLink(url) : Linking.openURL(url))),
-  );
+  const openLink = useOpenLink();
   const openMenu = useStable((message: MessageRow, actions: MessageActions) => {
     if (message.isDeleted || message.isStreaming) return;
     show(

@@ -23,7 +23,7 @@ import type { MessageActions, MessageProps } from "../message/context";
 import { Quote } from "../message/Quote";
 import { ReactionPicker } from "../message/Reactions";
 import { layout } from "../style/theme";
-import { ChatAvatar, UserAvatar } from "../ui/Avatar";
+import { ChatAvatar } from "../ui/Avatar";
 import { Entries, useDialogs } from "../ui/dialogs";
 import { Field } from "../ui/Field";
 import { Divider, ListItem } from "../ui/ListItem";
@@ -31,6 +31,7 @@ import { Sheet } from "../ui/Sheet";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useSender } from "../words/sentences";
+import { Reactors } from "./Reactors";
 
 /** A list's rows, for the one menu that is open over it. */
 export class CurrentRows {
@@ -60,21 +61,14 @@ interface Props extends MessageProps {
 export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Props) {
   const message = useSyncExternalStore(rows.subscribe, () => rows.find(opened.key)) ?? opened;
   const [t, client, { copyText }, safety] = [useTexts(), useClient(), useNative(), useSafety()];
-  const { entry, danger, offered, open, close, toast } = useDialogs();
+  const { ask, entry, danger, offered, open, close, toast } = useDialogs();
   const [{ conversation }, { event, answer, isPinned, key, text = "" }] = [chat, message];
   const { reply, openThread, toggleReaction } = actions;
   const may = messageActions(client, chat, message, { ...t.content, canWrite: !!reply });
   const readers = useClientValue(() => namesOf(client, t, readBy(client, conversation, message)));
   const showReactors = async (of: Event) => {
     const { users } = await client.reactors(conversation, of, { limit: 50 });
-    open(
-      <Sheet title={t.whoReacted}>
-        {users.map((it) => (
-          <Reactor key={it.user_id} id={it.user_id} emojis={it.emojis} />
-        ))}
-      </Sheet>,
-      key,
-    );
+    open(<Reactors chat={chat} event={of} users={users} />, key);
   };
   const copy = may.copy && copyText && entry("copy", "copy", () => copyText(text).then(() => toast(t.copied)));
   const edit = may.edit && entry("edit", "pencil", () => onEdit(message));
@@ -82,7 +76,14 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     may.delete &&
     danger("delete", "trash", t.deleteTitle, t.deleteHint, () => deleteMessage(client, conversation, message));
   const sender = useSender(message.sender);
-  const ban = () => client.groups.ban(conversation, [message.sender]);
+  const askToBan = () =>
+    ask({
+      title: t.banTitle(isolated(sender)),
+      hint: t.roomBanHint,
+      action: t.ban,
+      option: client.features.hasReactionRules ? { label: t.removeMessages, detail: t.removeMessagesHint } : undefined,
+      run: (_, removeMessages) => client.groups.ban(conversation, [message.sender], { removeMessages }),
+    });
   const entriesOf = (event: Event) => [
     may.reply && entry("reply", "reply", () => reply?.(message)),
     may.reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
@@ -101,7 +102,7 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     may.closePoll &&
       danger("closePoll", "lock", t.closePollTitle, t.closePollHint, () => closePoll(client, conversation, message)),
     remove,
-    may.ban && danger("ban", "shield", t.banTitle(isolated(sender)), t.roomBanHint, ban),
+    may.ban && { ...entry("ban", "shield", askToBan), isDanger: true },
     may.block && safety.block(message.sender),
     may.report && safety.report({ conversation_id: conversation.id, message_id: event.id }, message),
   ];
@@ -132,10 +133,6 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
       )}
     </Sheet>
   );
-}
-
-function Reactor({ id, emojis }: { id: string; emojis: string[] }) {
-  return <ListItem label={useSender(id)} detail={emojis.join(" ")} picture={<UserAvatar id={id} />} />;
 }
 
 function Forward({ event, message }: MessageProps & { event: Event }) {

@@ -1,11 +1,12 @@
 import { View } from "react-native";
-import { pinnedTexts, summaryOf } from "tertulia-client/views";
+import { pinnedTexts, summaryOf, webHostOf } from "tertulia-client/views";
 import { usePinnedBar, usePins, type ConversationInfo, type MessageRow } from "tertulia-react";
 
 import { part } from "../parts";
 import { layout, themed } from "../style/theme";
 import { IconButton, Touch } from "../ui/buttons";
 import { Waiting } from "../ui/connection";
+import { useOpenLink } from "../ui/links";
 import { ListItem } from "../ui/ListItem";
 import { useOverlay } from "../ui/overlay";
 import { Sheet } from "../ui/Sheet";
@@ -21,8 +22,10 @@ export interface PinnedBarProps {
 
 export const PinnedBar = part("PinnedBar", function PinnedBar({ chat, onReveal }) {
   const [t, styles, overlay, { pin, next }] = [useTexts(), useStyles(), useOverlay(), usePinnedBar(chat.id)];
+  const openLink = useOpenLink();
   if (!pin) return null;
-  const { title, text } = pinnedTexts(t, pin);
+  const { title, text, link } = pinnedTexts(t, pin);
+  const host = link && webHostOf(link);
   const reveal = () => {
     onReveal(pin.messageId, pin.seq);
     next();
@@ -37,6 +40,13 @@ export const PinnedBar = part("PinnedBar", function PinnedBar({ chat, onReveal }
           {text}
         </Text>
       </Touch>
+      {link && host && (
+        <Touch role="link" aria-label={t.openSite(host)} hitSlop={8} onPress={() => openLink(link)} style={styles.link}>
+          <Text size="small" numberOfLines={1}>
+            {host}
+          </Text>
+        </Touch>
+      )}
       <IconButton icon="pin" label={t.pins} onPress={() => overlay.open(<Pins chat={chat} onReveal={onReveal} />)} />
     </View>
   );
@@ -71,6 +81,14 @@ const useStyles = themed(({ colors }) => ({
     borderBottomWidth: 1,
     borderColor: colors.line,
     backgroundColor: colors.panel,
+  },
+  link: {
+    maxWidth: "40%",
+    paddingHorizontal: 12,
+    paddingVertical: 4,
+    borderRadius: 99,
+    borderWidth: 1,
+    borderColor: colors.controlLine,
   },
   words: { paddingStart: 8, borderStartWidth: 3, borderColor: colors.accent },
 }));

@@ -38,6 +38,9 @@ export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ c
       {notice === "accessEnded" && (
         <Button kind="link" label={t.retry} onPress={() => chat.conversation.room?.retry()} />
       )}
+      {notice === "accessEnded" && client.rooms?.isVisitor && onSignIn && (
+        <Button kind="link" label={t.signIn} onPress={onSignIn} />
+      )}
     </Notice>
   );
 });

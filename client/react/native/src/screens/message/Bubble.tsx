@@ -1,6 +1,7 @@
+import { useState, type ReactNode } from "react";
 import { Pressable, View, type ViewProps } from "react-native";
 import { hostOf, isLoneEmoji, linksOf, parse, plainText } from "tertulia-client/text";
-import { filesOf, placeholderOf, senderOf, summaryOf, typeOf, typedPreview } from "tertulia-client/views";
+import { filesOf, isTooLong, placeholderOf, senderOf, summaryOf, typeOf, typedPreview } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
 import { Answer } from "../answer/Answer";
@@ -8,7 +9,7 @@ import { part } from "../parts";
 import { useLayout } from "../room/layout";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
-import { LONG_PRESS_MS, Touch } from "../ui/buttons";
+import { Button, LONG_PRESS_MS, Touch } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
 import { Boundary } from "../ui/states";
 import { Text } from "../ui/Text";
@@ -71,6 +72,20 @@ function Quoted({ message, id }: MessageProps & { id: string }) {
     <Touch onPress={() => actions.reveal(id)} onLongPress={() => actions.openMenu(message)}>
       <Quote title={name} text={quoted ? summaryOf(t, quoted) : t.earlierMessage} />
     </Touch>
+  );
+}
+
+/** Shows only the first lines until the user asks for all. */
+function Shortened({ message, isShortened, children }: MessageProps & { isShortened: boolean; children: ReactNode }) {
+  const [t, styles] = [useTexts(), useStyles()];
+  // The state names its message, because lists recycle their rows.
+  const [shownKey, setShownKey] = useState<string>();
+  if (!isShortened || shownKey === message.key) return children;
+  return (
+    <View>
+      <View style={styles.shortened}>{children}</View>
+      <Button kind="link" label={t.showAll} onPress={() => setShownKey(message.key)} />
+    </View>
   );
 }
 
@@ -176,26 +191,28 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
           <Answer key={message.key} message={message} answer={answer} />
         </View>
       )}
-      <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && !isLive && styles.text}>
-        {typed || poll || place || answer ? (
-          meta
-        ) : placeholder || isEmoji ? (
-          <View style={styles.beside}>
-            {isEmoji ? (
-              <Text size="loneEmoji" maxFontSizeMultiplier={1.2}>
-                {text}
-              </Text>
-            ) : (
-              <Text tone="quiet" style={styles.placeholder}>
-                {placeholder}
-              </Text>
-            )}
-            {meta}
-          </View>
-        ) : (
-          <MessageText message={message} meta={meta} metaSpace={meta ? `  ${time}${"000".repeat(iconCount)}` : ""} />
-        )}
-      </View>
+      <Shortened message={message} isShortened={isLive && !typed && !placeholder && isTooLong(message)}>
+        <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && !isLive && styles.text}>
+          {typed || poll || place || answer ? (
+            meta
+          ) : placeholder || isEmoji ? (
+            <View style={styles.beside}>
+              {isEmoji ? (
+                <Text size="loneEmoji" maxFontSizeMultiplier={1.2}>
+                  {text}
+                </Text>
+              ) : (
+                <Text tone="quiet" style={styles.placeholder}>
+                  {placeholder}
+                </Text>
+              )}
+              {meta}
+            </View>
+          ) : (
+            <MessageText message={message} meta={meta} metaSpace={meta ? `  ${time}${"000".repeat(iconCount)}` : ""} />
+          )}
+        </View>
+      </Shortened>
     </Pressable>
   );
 });
@@ -203,6 +220,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
 const useStyles = themed(({ colors, bubbleRadius }) => ({
   bubble: { maxWidth: "100%", padding: PHOTO_GAP, gap: PHOTO_GAP },
   surface: { borderRadius: bubbleRadius, backgroundColor: colors.raised, boxShadow: "0 1px 1.5px #3c281418" },
+  shortened: { maxHeight: 88, overflow: "hidden" },
   wide: { width: "100%" },
   answer: { paddingTop: 7, paddingBottom: 0 },
   live: { paddingVertical: 0, paddingHorizontal: 4 },

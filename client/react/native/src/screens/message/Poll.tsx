@@ -23,7 +23,7 @@ export const Poll = part("Poll", function Poll({ message, poll }) {
   const [unfoldedKey, setUnfoldedKey] = useState<string>();
   const showsVoters = unfoldedKey === message.key;
   const { status, note } = pollTexts(t, poll);
-  const hasVoters = poll.voterCount > 0 && !poll.isProvisional;
+  const hasVoters = poll.voterCount > 0;
   const mayVote = actions.mayVote?.(message) ?? false;
   return (
     <View testID="poll" style={styles.poll}>
@@ -64,17 +64,19 @@ export const Poll = part("Poll", function Poll({ message, poll }) {
         </Text>
       )}
       {/* It keeps its room without votes, or the first vote would move the options under a finger. */}
-      <Touch
-        hitSlop={8}
-        disabled={!hasVoters}
-        aria-hidden={!hasVoters}
-        onPress={() => setUnfoldedKey(showsVoters ? undefined : message.key)}
-        style={[styles.more, !hasVoters && styles.unseen]}
-      >
-        <Text size="small" tone="accent" bold>
-          {showsVoters ? t.hideVotes : t.showVotes}
-        </Text>
-      </Touch>
+      {poll.listsVoters && (
+        <Touch
+          hitSlop={8}
+          disabled={!hasVoters}
+          aria-hidden={!hasVoters}
+          onPress={() => setUnfoldedKey(showsVoters ? undefined : message.key)}
+          style={[styles.more, !hasVoters && styles.unseen]}
+        >
+          <Text size="small" tone="accent" bold>
+            {showsVoters ? t.hideVotes : t.showVotes}
+          </Text>
+        </Touch>
+      )}
     </View>
   );
 });

@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { View } from "react-native";
-import { hasReacted } from "tertulia-client/views";
+import { hasReacted, reactionChoices } from "tertulia-client/views";
+import { useClientValue } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
 import { part } from "../parts";
@@ -49,7 +50,11 @@ export interface ReactionPickerProps extends MessageProps {
 }
 
 export const ReactionPicker = part("ReactionPicker", function ReactionPicker({ message, onPick }) {
-  const [t, styles, { reactions }] = [useTexts(), useStyles(), useBehavior()];
+  const [t, styles, { reactions: ofApp }] = [useTexts(), useStyles(), useBehavior()];
+  const reactions = useClientValue((client) => {
+    const conversation = message.event && client.conversation(message.event.conversation_id);
+    return conversation ? reactionChoices(conversation, ofApp) : ofApp;
+  });
   const [isOpen, setOpen] = useState(false);
   const offered = reactions ?? EMOJI;
   const grid = (all: string[]) => (

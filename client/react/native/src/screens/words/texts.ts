@@ -39,6 +39,7 @@ type Later =
   | ("banLocked" | "searchFurther" | "nameRefused" | "pictureRefused" | "profileSanctioned")
   | ("viewers" | "follow" | "unfollow" | "sendHeart" | "accessEnded" | "banTitle" | "roomBanHint" | "slowModeTitle")
   | ("awaitsApproval" | "approvedBy" | "deniedBy" | "sources" | "answer" | "toolStates" | "markdown")
+  | ("removeMessages" | "removeMessagesHint" | "showAll" | "removeReaction" | "openSite")
   | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
