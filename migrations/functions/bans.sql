@@ -40,7 +40,9 @@ BEGIN
     LOOP
         PERFORM pg_advisory_xact_lock_shared(content_lock(), x.slot);
         PERFORM move_bans_to_table(x.slot, x.conversation);
-        DELETE FROM ban b WHERE b.slot = x.slot AND b.conversation_id = x.conversation AND b.user_id = ANY (x.users);
+        -- One by one: if its statistics are from before the bans, Postgres reads all of a conversation's to serve `= ANY`.
+        DELETE FROM ban b WHERE b.ctid = ANY (ARRAY(SELECT k.ctid FROM unnest(x.users) AS u (id), LATERAL (
+            SELECT o.ctid FROM ban o WHERE o.slot = x.slot AND o.conversation_id = x.conversation AND o.user_id = u.id OFFSET 0) k));
         GET DIAGNOSTICS removed = ROW_COUNT;
         INSERT INTO ban SELECT x.slot, x.conversation, b.* FROM unnest(x.users, x.by_ids, x.times, x.locks) AS b (user_id, by_id, at_ms, is_locked)
             WHERE b.at_ms IS NOT NULL;

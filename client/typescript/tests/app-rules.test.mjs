@@ -66,6 +66,7 @@ test("a list with previews needs no second request, and is there offline", async
       createsEncrypted: false,
       encryption: "unset",
       hasEncryptionPolicy: false,
+      hasReactionRules: false,
       uploads: undefined,
       lockedProfileFields: [],
       browsesGroups: false,
