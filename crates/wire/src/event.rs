@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
 pub use self::body::*;
-use crate::{poll::PollState, timer::Timer};
+use crate::timer::Timer;
 
 /// What an event is. Its number is stored and sent, and never changes its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -235,6 +235,24 @@ pub struct ReactionCount {
     pub count: u32,
     /// Whether the reader has reacted with this emoji.
     pub mine: bool,
+}
+
+/// The state of a poll whose votes the server counts. An option's votes are the count of its reaction.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PollState {
+    /// How many users have a vote.
+    pub voters: u32,
+    pub closed: bool,
+    /// Whether an edit has voided votes.
+    pub was_reset: bool,
+}
+
+impl PollState {
+    pub const fn new(voters: u32, closed: bool, was_reset: bool) -> Self {
+        Self { voters, closed, was_reset }
+    }
 }
 
 /// A summary of a thread's replies, carried by its first message. Deleted replies are counted too.

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use crate::event::PollState;
 use crate::{
     MessageBody, ReactionBody, ReactionChange,
     encoding::{decode, encode},
@@ -65,24 +66,6 @@ pub fn is_vote(emoji: &str) -> bool {
     let Some((number, rest)) = emoji.split_once('.') else { return false };
     matches!(number.as_bytes(), [b'1'..=b'9'] | [b'1'..=b'9', b'0'..=b'9'])
         && (rest.is_empty() || rest.starts_with(' '))
-}
-
-/// The state of a poll whose votes the server counts. An option's votes are the count of its reaction.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
-pub struct PollState {
-    /// How many users have a vote.
-    pub voters: u32,
-    pub closed: bool,
-    /// Whether an edit has voided votes.
-    pub was_reset: bool,
-}
-
-impl PollState {
-    pub const fn new(voters: u32, closed: bool, was_reset: bool) -> Self {
-        Self { voters, closed, was_reset }
-    }
 }
 
 /// What a vote or a close has left of its poll. It is stored in the reaction's event, so a reader needs no earlier one.
