@@ -48,6 +48,7 @@ pub(crate) enum InFlight {
     Renewal(String),
     Sync,
     /// The newest rows, before a sync from the beginning.
+    #[cfg(feature = "v0_6")]
     TopRows,
     History(ConversationId, Query),
     /// The new events of each of these conversations.
@@ -291,6 +292,7 @@ impl Engine {
             InFlight::Hello => self.on_hello_reply(reply, step),
             InFlight::Renewal(token) => self.renewed(token, &reply, step),
             InFlight::Sync => self.synced(reply, step),
+            #[cfg(feature = "v0_6")]
             InFlight::TopRows => self.on_top_rows(reply, step),
             InFlight::History(conversation, query) => self.fetched(conversation, query, reply, step),
             InFlight::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),

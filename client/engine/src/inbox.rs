@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use tertulia_shard_map::{ConversationId, Rev};
+#[cfg(feature = "v0_6")]
+use tertulia_wire::{client::PreviewQuery, cluster::SCREENS, limits::PREVIEWS_DEFAULT};
 use tertulia_wire::{
-    client::{Command, ConversationRow, ErrorReply, Event, PreviewQuery, Reply, ResyncReason, SyncQuery},
-    cluster::SCREENS,
-    limits::{PREVIEWS_DEFAULT, SYNC_PAGE_MAX},
+    client::{Command, ConversationRow, ErrorReply, Event, Reply, ResyncReason, SyncQuery},
+    limits::SYNC_PAGE_MAX,
 };
 
 use crate::{
@@ -28,6 +29,7 @@ const HALVINGS_MAX: u32 = 5;
 
 /// A sync from the beginning brings the newest conversations last. So it waits until the top of the list is there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "v0_6"), expect(dead_code, reason = "earlier versions of the API lack the command"))]
 enum TopOfList {
     Wanted,
     AwaitingRows,
@@ -156,8 +158,13 @@ impl Engine {
         }
     }
 
+    #[cfg_attr(
+        not(feature = "v0_6"),
+        expect(unused_variables, reason = "earlier versions of the API lack the command")
+    )]
     fn load_top_of_list(&mut self, step: &mut Step<'_>) {
         self.inbox.top = match self.inbox.top {
+            #[cfg(feature = "v0_6")]
             TopOfList::Wanted if self.level >= SCREENS => {
                 let query = PreviewQuery::newest((PREVIEWS_DEFAULT >> self.inbox.lost_pages).max(1));
                 self.send_command(Command::Previews(query), InFlight::TopRows, step);
@@ -172,6 +179,7 @@ impl Engine {
     }
 
     /// A refusal is not retried, because the sync brings these rows too.
+    #[cfg(feature = "v0_6")]
     pub(crate) fn on_top_rows(&mut self, reply: Reply, step: &mut Step<'_>) {
         self.inbox.top = TopOfList::AwaitingNamesAndMessages;
         if let Reply::PreviewPage(mut page) = reply {
