@@ -90,7 +90,6 @@ test("a poll takes each person's last vote, and none after its close", async () 
   while (!(await events()).some((it) => it.emoji === "📊🔒"));
   await his.evaluate(async (url) => (await import(`${url}/elements.js`)).getClient().start(), URL_OF_ROUTER);
   await his.getByText("Your last vote came after the close").waitFor();
-  while (!(await events()).some((it) => it.change === "remove" && it.emoji === "2. Salad"));
   for (const it of [page, his]) {
     await it.getByText("Closed · 2 people voted").waitFor();
     await option(it, /Salad.*2 votes/).waitFor();
@@ -109,7 +108,7 @@ test("a pinned poll far back has its exact result, and the bar leads to each pin
   await ana.call("DELETE", `/v1/conversations/${id}/messages/${gone.id}?temp_id=gone`);
   for (const emoji of ["1. Pizza", "2. Salad"]) await react(bruno, poll, emoji);
   await react(BACK_END, poll, "📊🔒");
-  await react(carla, poll, "1. Pizza");
+  await assert.rejects(react(carla, poll, "1. Pizza"));
   for (let number = 0; number < 120; number++) await say(carla, `Filler ${number}`);
 
   const page = await open(carla, id);
