@@ -196,7 +196,7 @@ impl Log {
         self.level = level;
     }
 
-    /// Evicts conversations that were not used recently. Call it before a batch's commands say what they [`want`](Self::want).
+    /// Evicts conversations that were not used recently. Call it before [`want`](Self::want) for a batch's commands.
     pub fn make_room(&mut self) {
         self.conversations.make_room();
     }

@@ -174,7 +174,7 @@ impl<'a> World<'a> {
             Step::RemoveOf { by, of, message, emoji } => {
                 let answer =
                     react(by, message, json!({ "emoji": emoji, "change": "remove", "user_id": name(of) })).await;
-                // Who is no member is not told more than about any other command for members.
+                // A viewer gets `not_found`, as for any command that is only for members.
                 if by > MEMBER && answer["code"] == "not_found" { json!({ "code": "forbidden" }) } else { answer }
             }
             Step::Edit(at) => {

@@ -149,7 +149,7 @@ impl Room {
         })
     }
 
-    /// Takes a step. Returns `ok` or its error's code, or `None` where a shadowed user may be told either.
+    /// Takes a step. Returns `ok` or its error's code, or `None` for a shadowed user, whose response is not checked.
     pub fn take(&mut self, step: Step) -> Option<&'static str> {
         match step {
             Step::Add(user, ..) | Step::Remove(user, ..) | Step::Reply(user, _)
