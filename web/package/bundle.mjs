@@ -2,13 +2,13 @@
 //
 // A file's path is its URL, except that the router inserts its version after `static/`.
 //
-// Names are not shortened, and file names have no hash. So a change to a source changes few files, and a page that was open during
-// an upgrade can link a newer on-demand module with the code that it already has.
+// Exported names are not shortened, and file names have no hash. So a change to a source changes few files, and a page that was open
+// during an upgrade can link a newer on-demand module with the code that it already has.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 
-import { build } from "esbuild";
+import { build, transform } from "esbuild";
 
 import { sheet } from "./sheet.mjs";
 
@@ -123,6 +123,17 @@ function withoutHashes({ outputFiles, metafile }) {
   return outputFiles.map(({ path, text }) => [renamed(relative(OUT, path)), renamed(text)]);
 }
 
+/**
+ * Shortens the names inside one file. A build would also shorten those that the files share.
+ * @param {[string, string]} file
+ * @returns {Promise<[string, string]>}
+ */
+async function withShortNames([path, text]) {
+  if (!path.endsWith(".js")) return [path, text];
+  const { target, charset, legalComments } = OPTIONS;
+  return [path, (await transform(text, { minify: true, target, charset, legalComments })).code];
+}
+
 async function bundle() {
   const modules = await findModules();
   const chat = await build({
@@ -149,7 +160,7 @@ async function bundle() {
   const files = [chat, desk].flatMap(withoutHashes);
   const twice = files.find(([path], index) => files.findIndex(([other]) => other === path) < index);
   if (twice) throw new Error(`two modules would be ${twice[0]}: rename the source of one`);
-  return new Map(files);
+  return new Map(await Promise.all(files.map(withShortNames)));
 }
 
 const wanted = await bundle();

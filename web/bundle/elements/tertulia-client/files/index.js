@@ -1,1 +1,1 @@
-import{browserFiles,files,memoryFiles}from"../../../static/elements/modules/client.js";export{browserFiles,files,memoryFiles};
+import{browserFiles as e,files as r,memoryFiles as o}from"../../../static/elements/modules/client.js";export{e as browserFiles,r as files,o as memoryFiles};

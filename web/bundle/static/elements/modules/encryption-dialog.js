@@ -1,1 +1,1 @@
-import{beforeSignOut,openDevicesDialog,openEncryptionDialog,openRecoveryDialog}from"./shared-encryption-dialog.js";import"./elements.js";import"./client.js";export{beforeSignOut,openDevicesDialog,openEncryptionDialog,openRecoveryDialog};
+import{beforeSignOut as o,openDevicesDialog as e,openEncryptionDialog as i,openRecoveryDialog as p}from"./shared-encryption-dialog.js";import"./elements.js";import"./client.js";export{o as beforeSignOut,e as openDevicesDialog,i as openEncryptionDialog,p as openRecoveryDialog};
