@@ -251,7 +251,7 @@ fn shape(command: &Value) -> String {
 }
 
 /// The commands of each action of a day.
-async fn record(stage: &Stage, account: &Account, mut app: App) -> Vec<(&'static str, Vec<String>)> {
+async fn record(stage: &Stage, account: &Account, client: Client, mut app: App) -> Vec<(&'static str, Vec<String>)> {
     let (peers, mut recorded, mut texts) = (&account.peers, Vec::new(), 0);
     let mut note = |action, answer: Value| {
         let mut commands: Vec<String> = answer["sent"].as_array().unwrap().iter().map(shape).collect();
@@ -262,7 +262,10 @@ async fn record(stage: &Stage, account: &Account, mut app: App) -> Vec<(&'static
         texts += 1;
         stage.cluster.connect(1, &peer.name).await.send(account.login.user, &format!("t{texts}"), "news").await;
     };
-    note("a first start", app.act("first-start"));
+    // A busy server leaves out previews, and 0.5.0's client then reads each with `history`.
+    let mut first_start = app.act("first-start");
+    first_start["sent"].as_array_mut().unwrap().retain(|it| it["type"] != "history" || client == Client::Current);
+    note("a first start", first_start);
     note("the background", app.act("background"));
     note("the foreground", app.act("foreground"));
     note("opening a chat", app.act_with("open", peers[18].user));
@@ -286,8 +289,9 @@ async fn the_benchmarks_apps_send_what_the_typescript_clients_send() {
     for client in [Client::Current, Client::Released] {
         let real = stage.account(&format!("real-{client:?}"), 200).await;
         let simulated = stage.account(&format!("simulated-{client:?}"), 200).await;
-        let real = record(&stage, &real, App::typescript(&stage.cluster, client, &real.login)).await;
-        let simulated = record(&stage, &simulated, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
+        let real = record(&stage, &real, client, App::typescript(&stage.cluster, client, &real.login)).await;
+        let simulated =
+            record(&stage, &simulated, client, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
         let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
         assert!(differing.is_empty(), "{client:?}, the real client first: {differing:#?}");
     }

@@ -114,7 +114,7 @@ impl Stage {
     }
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Client {
     Current,
     Released,
