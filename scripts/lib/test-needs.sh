@@ -65,7 +65,7 @@ NEEDS=(
     'release --python 0.4.0' ' releases::old_clients::v0_4_0::its_(wheel|clients_and)| encryption::lives::.*0_4_0'
     'release 0.4.0' ' releases::(old_clients|upgrade)::v0_4_0::'
     'release --python 0.5.0' ' releases::old_clients::v0_5_0::its_(wheel|clients_and)'
-    'release 0.5.0' ' releases::(old_clients|upgrade)::v0_5_0::'
+    'release 0.5.0' ' releases::(old_clients|upgrade|counts)::v0_5_0::'
 )
 
 # What the everyday suite needs and no build of ours is needed for. It is installed during the build, before the tests can be listed.

@@ -124,6 +124,22 @@ fn a_queued_message_is_shown_at_once_and_becomes_its_event() {
 }
 
 #[test]
+fn an_edit_voids_the_votes_that_the_server_counts_and_no_other_reaction() {
+    let counted = json!({ "voters": 1, "closed": false, "was_reset": false });
+    for (poll, left) in [(counted, vec!["👍"]), (json!(null), vec!["1. Pizza", "👍"])] {
+        let events = vec![
+            message(1, "Lunch?"),
+            about(2, "reaction", 1, json!({ "emoji": "1. Pizza", "change": "add", "poll": poll })),
+            about(3, "reaction", 1, json!({ "emoji": "👍", "change": "add" })),
+            about(4, "edit", 1, json!({ "content": "Dinner?" })),
+        ];
+        let mut store = store();
+        store.commit(&[taken(events, None, WindowEnd::After)]).expect("committed");
+        assert_eq!(Vec::from_iter(shown(&store)[0].reactions.iter().map(|it| it.emoji.as_str())), left);
+    }
+}
+
+#[test]
 fn a_failed_command_is_retried_or_withdrawn() {
     let mut store = store();
     let (command, id) = store.enqueue(draft("hola"), "t1", 5).expect("it is kept");

@@ -63,7 +63,7 @@ test("a payload goes into a plain conversation, and back", async (t) => {
   assert.deepEqual([encrypted.isEncrypted, encrypted.payload], [true, payload]);
 });
 
-test("the server does not see that a message is a place or a poll", async (t) => {
+test("the server sees nothing of a place, and of a poll only its rules", async (t) => {
   const stage = await Stage.open(t);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
   const newestRow = () => messagesView(bea.client, bea.with(ana).id).getSnapshot().items.at(-1);
@@ -71,7 +71,8 @@ test("the server does not see that a message is a place or a poll", async (t) =>
   await eventually("the place", () => newestRow()?.place?.name === "secret gate");
   await ana.say(bea, pollMessage({ question: "secret?", options: ["a", "b"], multiple: true }));
   await eventually("the poll", () => newestRow()?.poll?.multiple);
-  assert.doesNotMatch(seenBy(stage), /secret|tertulia\.(place|poll)/);
+  assert.doesNotMatch(seenBy(stage), /secret|tertulia\.place/);
+  assert.deepEqual(newestRow().event.custom, { type: "tertulia.poll", multiple: true, options: 2 });
 });
 
 test("a received payload that could not be `custom` is dropped", () => {

@@ -1,5 +1,5 @@
 //! Compatibility with the data, programs and clients of other releases. A test's path tells what it needs: `old_data` only
-//! files of the repository, `old_clients`, `search` and `upgrade` the release's programs, and `python` today's wheel.
+//! files of the repository, `counts`, `old_clients`, `search` and `upgrade` the release's programs, and `python` today's wheel.
 
 /// Declares a module with one test for each named function, which is called with the release.
 macro_rules! release_tests {
@@ -16,6 +16,7 @@ macro_rules! release_tests {
     };
 }
 
+pub mod counts;
 pub mod later;
 pub mod old_clients;
 pub mod old_data;

@@ -65,6 +65,7 @@ release_tests! { v0_5_0, V0_5_0:
     its_terminal_reads_the_caption_of_an_encrypted_file,
     its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
     its_node_backend_package_signs_sends_and_verifies_webhooks,
+    its_typescript_client_shows_the_same_result_of_a_poll,
 }
 
 async fn its_wheel_chats_with_a_current_phone_also_encrypted(release: Release) {
@@ -131,6 +132,22 @@ async fn its_typescript_and_terminal_clients_chat(release: Release) {
     let sent = terminal::run(send).await;
     assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
     assert_eq!(text(&mut carla).await, "from a terminal");
+    cluster.assert_no_errors();
+}
+
+async fn its_typescript_client_shows_the_same_result_of_a_poll(release: Release) {
+    let cluster = small_cluster().await;
+    cluster.wait_for_level().await;
+    release.unpack_npm("tertulia-client", cluster.folder());
+    let (ana, bea) = (cluster.login("ana").await, cluster.login("bea").await);
+    let group = json!({ "temp_id": "we", "name": "we", "user_ids": [ana.user] }).to_string();
+    let group = ask(&cluster, &bea.token, "POST", "/v1/conversations", Some(&group)).await;
+    let mut node = Command::new("node");
+    node.arg(script("old_clients/poll.mjs")).arg(cluster.folder().join("package")).arg(cluster.router_url(1));
+    node.arg(group["message"]["conversation_id"].as_str().expect("an id"));
+    node.args([&ana.user.to_string(), &ana.token, &bea.user.to_string(), &bea.token]);
+    let output = terminal::run(node).await;
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     cluster.assert_no_errors();
 }
 
