@@ -35,7 +35,7 @@ pub async fn run(options: &Options, reactions: u32) -> anyhow::Result<ReactionsR
     let room = rest.create_room(json!({ "audience_rate": RATE })).await?;
     let (mut sign_in, mut tokens) = (SignIn::connect(options.routers[0]).await?, Vec::new());
     for user in 0..reactions.max(WINDOW as u32) {
-        tokens.push(sign_in.sign_in(&format!("fan-{room}-{user}")).await?.token);
+        tokens.push(sign_in.sign_in(&format!("fan-{:08x}-{user}", room.to_u128() as u32)).await?.token);
     }
     let write = async |temp_id: usize| {
         let message = json!({ "temp_id": temp_id.to_string(), "content": "Goal!" });

@@ -67,7 +67,7 @@ impl Writers {
         let token = ctl.run(&["token", "--room", &format!("{id}")]).await?.trim().to_owned();
         let (mut sign_in, mut tokens) = (SignIn::connect(options.routers[0]).await?, Vec::new());
         for writer in 0..WRITERS {
-            tokens.push(sign_in.sign_in(&format!("fan-{id}-{writer}")).await?.token);
+            tokens.push(sign_in.sign_in(&format!("fan-{:08x}-{writer}", id.to_u128() as u32)).await?.token);
         }
         let path = format!("/v1/conversations/{id}/messages");
         Ok((Self::Room { rest, path, tokens }, Source::Room { id, poll, token, routers: options.routers.clone() }))
