@@ -27,6 +27,7 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         encryption: None,
         users_open_direct: None,
         locked_profile_fields: Vec::new(),
+        now_ms: None,
         users_create_groups: None,
         slots: Some(SlotCount::DEFAULT),
         limits,

@@ -157,6 +157,7 @@ fn welcome() -> Welcome {
         encryption: None,
         users_open_direct: None,
         locked_profile_fields: Vec::new(),
+        now_ms: None,
         users_create_groups: None,
         slots: None,
         limits,

@@ -78,6 +78,10 @@ pub struct Welcome {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locked_profile_fields: Vec<String>,
+    /// The server's time. Run the timers of disappearing messages by it, because a device's clock can be wrong.
+    #[cfg(feature = "v0_6")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub now_ms: Option<i64>,
 }
 
 impl Welcome {

@@ -158,12 +158,12 @@ impl Core {
         let shares_presence = attached.profile.shares_presence;
         let mut user = profile(attached.profile, identity.user);
         user.name = user.name.or_else(|| identity.name.clone());
-        let welcome = self.welcome_without_mailbox(user, identity.expires_in_ms(now.unix_ms));
+        let welcome = self.welcome_without_mailbox(user, identity.expires_in_ms(now.unix_ms), now);
         self.phase = Phase::Active { identity, shares_presence, renewals: None };
         Welcome { rev: attached.rev, in_large_group: attached.in_large_group, ..welcome }
     }
 
-    pub(super) fn welcome_without_mailbox(&mut self, user: Profile, token_expires_in_ms: u64) -> Welcome {
+    pub(super) fn welcome_without_mailbox(&mut self, user: Profile, token_expires_in_ms: u64, now: Now) -> Welcome {
         let (policy, conversations) = (&self.shared.policy, self.shared.moderation.conversations());
         let is_never_encrypted = conversations.encryption == EncryptionPolicy::Never;
         self.bearer = None;
@@ -182,6 +182,7 @@ impl Core {
             users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
             encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
             locked_profile_fields: self.shared.moderation.locked_fields().map(|it| it.as_str().to_owned()).collect(),
+            now_ms: Some(now.unix_ms),
             token_expires_in_ms: Some(token_expires_in_ms),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,

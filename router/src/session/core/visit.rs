@@ -37,7 +37,7 @@ impl Core {
         self.phase =
             Phase::Visiting(Box::new(Visit { visitor, renewals: Renewals::new(now.instant), _permit: permit }));
         let nobody = Profile::bare(UserId::from_u128(self.id.to_u128()));
-        let welcome = self.welcome_without_mailbox(nobody, visitor.expires_in_ms(now.unix_ms));
+        let welcome = self.welcome_without_mailbox(nobody, visitor.expires_in_ms(now.unix_ms), now);
         self.answer(id, HELLO, Reply::Welcome(welcome), effects);
     }
 }

@@ -105,6 +105,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         token_expires_in_ms: None,
         users_open_direct: None,
         locked_profile_fields: Vec::new(),
+        now_ms: None,
         users_create_groups: None,
         slots: Some(slots),
         limits,

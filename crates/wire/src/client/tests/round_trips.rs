@@ -101,6 +101,7 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             token_expires_in_ms: None,
             users_open_direct: None,
             locked_profile_fields: Vec::new(),
+            now_ms: None,
             users_create_groups: None,
             slots: None,
             limits,
