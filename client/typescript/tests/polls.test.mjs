@@ -296,3 +296,22 @@ test("the composer offers polls only in groups, also in encrypted ones", () => {
   assert.deepEqual(offered({ isGroup: false }, ["files", "emoji"]), ["voice", "places"]);
   assert.deepEqual(offered({ isGroup: true, isEncrypted: true }), ["files", "voice", "emoji", "polls", "places"]);
 });
+
+test("a vote that was cast offline does not count for a question that was edited meanwhile", async (t) => {
+  const { server, connect, open } = await stage(t);
+  const log = server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
+  const [kept, edited] = [1, 2].map(() => server.commit(log, ANA, plain(lunch(false))));
+  server.intercept = (type, data) =>
+    type === "thread:get" ? ok({ messages: log.events.filter((it) => it.id === data.message_id) }) : undefined;
+  const client = await connect(await open());
+  const group = await until("the group", () => client.conversation(CONVERSATION)).then(() => client.list()[0]);
+  await client.stop();
+  const votes = [await client.react(group, kept, "1. Pizza"), await client.react(group, edited, "1. Pizza")];
+  edited.edited_at_ms = 1;
+  await connect(client);
+  await until("both", () => votes[1].state === "failed");
+  assert.deepEqual(
+    [votes[1].reason.code, server.heardOf("dm:react").map((it) => it.data.message_id)],
+    ["conflict", [kept.id]],
+  );
+});

@@ -68,6 +68,20 @@ test("totals and events are applied in the order of the log, also to a pin that 
   assert.deepEqual(room.pinned, []);
 });
 
+test("others' votes are not a visitor's own, and a shadowed user's second vote replaces the first", () => {
+  const visitor = watched({ userId: null });
+  visitor.update({ events: [], totals: [total(2, "1.", 1, 1)] });
+  assert.deepEqual(visitor.room.pinned[0].reactions.map(Object.values), [["1.", 1, false]]);
+
+  const { room, update } = watched();
+  const own = (seq, emoji) => ({ kind: "reaction", sender_id: "me", change: "add", ...total(seq, emoji, 1, 1) });
+  update({ events: [own(2, "1."), own(3, "2.")] });
+  assert.deepEqual(
+    room.pinned[0].reactions.map((it) => it.mine),
+    [false, true],
+  );
+});
+
 test("a router that knows no totals is asked again without them", async () => {
   const { room, asked } = watched({ refuses: (data) => data.totals });
   await new Promise(setImmediate);

@@ -48,6 +48,17 @@ fn is_emoji(text: &str) -> bool {
         || text.ends_with('\u{20e3}') && text.starts_with(|it: char| it.is_ascii()))
         && text.chars().all(|it| pictures.contains(it) || parts.contains(it))
         && text.graphemes(true).count() == 1
+        && is_short_sequence(text)
+}
+
+/// Any number of pictures can be joined, also boxed letters, and tags can spell anything. Emoji have at most four pictures, and
+/// tags only for the flags of a country's parts.
+fn is_short_sequence(text: &str) -> bool {
+    let pictures = Vec::from_iter(text.split('\u{200d}'));
+    let is_letter = |it: char| matches!(it, '\u{2122}' | '\u{2139}' | '\u{24c2}' | '\u{1f170}'..='\u{1f251}');
+    let tags = text.chars().filter(|it| ('\u{e0020}'..='\u{e007f}').contains(it)).count();
+    let is_joined_well = pictures.len() <= 4 && pictures.iter().all(|it| !it.is_empty() && !it.contains(is_letter));
+    (pictures.len() == 1 || is_joined_well) && (tags == 0 || tags <= 6 && text.starts_with('🏴'))
 }
 
 #[cfg(test)]
@@ -67,6 +78,8 @@ mod tests {
             "1\u{fe0f}\u{20e3}",
             "#\u{20e3}",
             scotland,
+            "🅰\u{fe0f}",
+            "👩🏽\u{200d}❤\u{fe0f}\u{200d}💋\u{200d}👨🏻",
             "🫩",
         ] {
             assert!(is_emoji(emoji), "{emoji}");
@@ -86,6 +99,10 @@ mod tests {
             "👍\u{301}",
             "\u{200d}",
             "🏽",
+            "👍\u{200d}",
+            "🅱\u{200d}🅰\u{200d}🅾",
+            &["👍"; 5].join("\u{200d}"),
+            &format!("🏴{}\u{e007f}", "\u{e0061}".repeat(7)),
         ] {
             assert!(!is_emoji(text), "{text}");
         }

@@ -6,6 +6,7 @@ import { failure } from "../errors.js";
 import { Emitter } from "../events.js";
 import { checkedUser, isDirectId, userKey } from "../model/ids.js";
 import { withCheckedLink } from "../model/link.js";
+import { isVote } from "../model/revise.js";
 import { dropOutdatedPreview } from "../model/summary.js";
 import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
@@ -23,6 +24,7 @@ import { History } from "./history.js";
 import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
 import { Keeper } from "./keeper.js";
+import { checkLateVote } from "./late-votes.js";
 import { Marker } from "./marker.js";
 import { Members } from "./members.js";
 import { Names } from "./names.js";
@@ -211,6 +213,7 @@ export class Core {
       reload: () => this.#reloadOutbox(),
       prepare: async (item) => {
         if (item.replaces && !(await settleReplacement(this, item))) return item.data;
+        await checkLateVote(connection, item);
         // It would begin a conversation again that was deleted meanwhile.
         const mayReopen = this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId);
         // The conversation may require encryption by now.
@@ -435,7 +438,10 @@ export class Core {
     if (message) this.plaintext.observe(conversation, message);
     this.plaintext.checkWrite(conversation, type, data);
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
-    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads, { fromAudience: conversation.isInAudience });
+    const { emoji = "", change } = /** @type {Partial<Event>} */ (data);
+    const isCast = message && change === "add" && isVote(emoji);
+    const poll = isCast ? { editedAtMs: message.edited_at_ms ?? 0, wasOnline: this.connection.isOnline } : undefined;
+    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads, { fromAudience: conversation.isInAudience, poll });
     this.begin(conversation);
     await this.outbox.kept(item);
     return item;

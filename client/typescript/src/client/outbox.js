@@ -33,6 +33,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {import("../files/types.js").Upload[]} [uploads] files that become attachments before it is sent
  * @property {string[]} [replaces] the `temp_id`s of the unsent message that it edits or withdraws
  * @property {boolean} [fromAudience] it is for a room, where its ack does not mean that the user has a row
+ * @property {{ editedAtMs: number, wasOnline: boolean }} [poll] for a vote: the version that the user saw
  * @property {string} key in the storage
  */
 
@@ -127,7 +128,7 @@ export class Outbox {
    * @param {string} [tempId] where it must be known before, for what was encrypted with it
    * @param {number} [afterSeq]
    * @param {Outgoing["uploads"]} [uploads]
-   * @param {Pick<Outgoing, "fromAudience">} [origin]
+   * @param {Pick<Outgoing, "fromAudience" | "poll">} [origin]
    */
   add(conversationId, type, fields, tempId, afterSeq, uploads, origin) {
     if (this.isFull) throw new OutboxFull();
@@ -141,6 +142,7 @@ export class Outbox {
     if (afterSeq) item.afterSeq = afterSeq;
     if (uploads) item.uploads = uploads;
     if (origin?.fromAudience) item.fromAudience = true;
+    if (origin?.poll) item.poll = origin.poll;
     this.items.push(item);
     this.#save(item);
     return item;
@@ -185,7 +187,7 @@ export class Outbox {
       const gone = this.#isGone(item);
       // Completing an upload again renews its receipt.
       const uploads = item.uploads?.map((it) => ({ ...it, attachment: undefined }));
-      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq, uploads, item);
+      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq, uploads, { fromAudience: item.fromAudience });
       // It is not sent before it is known that no other window was first.
       const kept = Promise.all([gone, this.#kept.get(again)]).then(([isGone, isKept]) => {
         if (isGone) this.remove(tempId);

@@ -26,7 +26,7 @@ export function targetOf(/** @type {Event} */ event) {
 /**
  * @param {Event} message
  * @param {Event} event
- * @param {string} me whose reactions are `mine`
+ * @param {string | null} me whose reactions are `mine`
  * @returns {Event}
  */
 export function revise(message, event, me) {
@@ -121,7 +121,11 @@ function replied(message, { id, seq, sender_id, created_at_ms }) {
  */
 function reacted(message, { emoji = "", change, count, poll }, isMine) {
   if (message.deleted_at_ms) return message;
-  const reactions = changeReactions(message.reactions ?? [], emoji, change, isMine, count ?? undefined);
+  // The server first removes the vote that this one replaces, unless the user is shadowed.
+  const takesSeveral = message.custom?.multiple || message.app_data?.multiple;
+  const replaces = isMine && poll && change !== "remove" && isVote(emoji) && !takesSeveral;
+  const before = (message.reactions ?? []).map((it) => (replaces && isVote(it.emoji) ? { ...it, mine: false } : it));
+  const reactions = changeReactions(before, emoji, change, isMine, count ?? undefined);
   // After a vote that the server has not counted, the sums are no longer the result.
   return { ...(isVote(emoji) ? omit(message, ["poll"]) : message), reactions, ...(poll && { poll }) };
 }

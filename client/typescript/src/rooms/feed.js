@@ -60,7 +60,7 @@ export class RoomFeed {
     this.name = page.name;
     this.settings = page.settings;
     const before = this.window;
-    this.window = new MessageWindow(this.#session.userId ?? "", page);
+    this.window = new MessageWindow(this.#session.userId, page);
     this.window.keepEarlier(before);
     this.#keepPinned(page.pinned);
     this.#pageAtMs = Date.now();

@@ -31,7 +31,7 @@ export class MessageWindow {
   #me;
 
   /**
-   * @param {string} me whose reactions are `mine`
+   * @param {string | null} me whose reactions are `mine`
    * @param {Pick<HistoryPage, "events" | "last_seq" | "has_more">} page
    */
   constructor(me, { events, last_seq, has_more } = { events: [], last_seq: 0, has_more: false }) {

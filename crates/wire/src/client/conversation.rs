@@ -89,7 +89,8 @@ pub struct MembersChange {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
-    /// Only for a ban of one user: also deletes their messages and reactions in this group, in the background.
+    /// Only in `conversation:ban`, for one user: also deletes their messages and reactions in this group, in the
+    /// background. It does so also if they are banned already, and the reply is `no_change`.
     #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub remove_messages: bool,

@@ -22,6 +22,10 @@ impl Append {
             (Action::Create { users: members, .. } | Action::Add { users: members }, None) => {
                 users.extend(mapped(members.iter().copied()));
             }
+            // A user can be banned before they have signed in, and by a pseudonym that has no text.
+            (Action::Ban { users: banned }, None) => {
+                users.extend(mapped(banned.iter().copied().filter(|user| user.known_text().is_some())));
+            }
             (Action::OpenDirect(it), None) => users.extend(mapped([it.pair.lo(), it.pair.hi()])),
             _ => {}
         }

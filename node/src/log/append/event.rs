@@ -107,6 +107,9 @@ pub(super) fn decide(
         }
         _ => return Err(Refusal::Internal),
     };
+    if new.kind == EventKind::Edit {
+        reactions::allow_edit(context, append, &new)?;
+    }
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
     }

@@ -19,7 +19,7 @@ use super::{
     event::target,
     log::CommandContext,
     rights::APP,
-    target::TargetMessage,
+    target::{TargetMessage, poll_of},
 };
 use crate::store::{WrittenPoll, WrittenReaction};
 
@@ -118,6 +118,29 @@ pub(super) fn decide(
         commit(context, &Append { sender: implied.user, terms, ..by_server(context, "poll", action) }, 0, new);
     }
     write(context, id, &reaction, meaning)
+}
+
+/// Every edit voids a poll's votes, also for clients up to 0.5. So it is refused where that would come as a surprise, or where
+/// readers would disagree on the votes.
+pub(super) fn allow_edit(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    edit: &NewEvent,
+) -> Result<(), Refusal> {
+    let has_rules = context.level >= COUNTS && !append.is_imported();
+    let Some(message) = edit.target.filter(|_| has_rules).and_then(|it| context.details.target(context.id, it.id))
+    else {
+        return Ok(());
+    };
+    let has_votes = message.counts.keys().any(|it| is_vote(it));
+    let reason = match (&message.poll, &append.action) {
+        (Some(_), Action::SetAppData { .. }) if has_votes => "a change of `app_data` would void the poll's votes",
+        (None, _) if (has_votes || message.has_stray_close()) && poll_of(&edit.body).is_some() => {
+            "the message cannot become a poll, because it has reactions that would count as votes or close it"
+        }
+        _ => return Ok(()),
+    };
+    Err(Refusal::NotAllowed(reason.into()))
 }
 
 fn allow_moderator(context: &mut CommandContext<'_, '_>, append: &Append, id: EventId) -> Result<(), Refusal> {

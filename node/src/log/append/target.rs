@@ -7,7 +7,7 @@ use tertulia_wire::{
     EventKind, ReactionChange,
     client::Timer,
     decode_message,
-    poll::{Poll, PollState, TYPE, Tally, is_vote},
+    poll::{CLOSING, Poll, PollState, TYPE, Tally, is_vote},
     reactions::shape,
 };
 
@@ -60,7 +60,7 @@ impl From<StoredTarget> for TargetMessage {
     }
 }
 
-fn poll_of(body: &[u8]) -> Option<Poll> {
+pub(super) fn poll_of(body: &[u8]) -> Option<Poll> {
     body.windows(TYPE.len()).any(|bytes| bytes == TYPE.as_bytes()).then(|| Poll::of(&decode_message(body).ok()?))?
 }
 
@@ -71,6 +71,11 @@ impl TargetMessage {
 
     pub fn votes_of(&self, user: UserId) -> impl Iterator<Item = &String> {
         self.reactions.get(&user).into_iter().flatten().filter(|emoji| is_vote(emoji))
+    }
+
+    /// Whether it has the reaction that closes a poll, and is not closed.
+    pub fn has_stray_close(&self) -> bool {
+        !self.state.closed && self.counts.keys().any(|it| shape(it).eq(CLOSING.chars()))
     }
 
     /// The spelling of `emoji` that this user's reactions have already, or else those of others.

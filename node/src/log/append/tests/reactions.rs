@@ -206,6 +206,24 @@ fn an_edit_voids_the_votes() {
 }
 
 #[test]
+fn a_change_of_app_data_does_not_void_votes_and_earlier_reactions_do_not_become_votes() {
+    let mut group = Group::with_poll(false);
+    group.add(EVE, PIZZA);
+    group.lane.details.set_body(GROUP, MESSAGE, poll(LUNCH, false));
+    let app_data = json!({ "right": 1 }).to_string().parse().unwrap();
+    let change = append(GROUP, BEA, "data", Action::SetAppData { message: MESSAGE, app_data });
+    let (decision, _) = group.lane.append(Append { authority: Authority::App, ..change });
+    assert!(matches!(decision, Decision::Refuse(Refusal::NotAllowed(why)) if why.contains("votes")));
+
+    for (reaction, is_refused) in [(PIZZA, true), (CLOSING, true), ("👍", false)] {
+        let mut group = Group::new(None, &[reaction.to_owned()]);
+        group.lane.details.set_body(GROUP, MESSAGE, encode_message(&MessageBody::default()));
+        let edit = group.command(BEA, Action::Edit { message: MESSAGE, body: poll(LUNCH, false) }, Terms::default());
+        assert_eq!(edit.is_err(), is_refused, "{reaction}");
+    }
+}
+
+#[test]
 fn a_shadowed_vote_looks_counted_to_its_sender_and_is_not() {
     let mut group = Group::with_poll(false);
     let terms = Terms { treatment: Some(Treatment::Shadowed), ..Terms::default() };

@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use tertulia_test_support::becomes;
-use tertulia_wire::poll::PollState;
+use tertulia_wire::poll::{CLOSING, PollState, is_vote};
 
 use super::*;
 
@@ -34,6 +34,20 @@ impl Room<'_> {
             }
         }
     }
+
+    async fn result(&self) -> PollResult {
+        result_in(&self.events().await)
+    }
+}
+
+/// The count of each vote, and the state.
+type PollResult = (Vec<(String, u32)>, PollState);
+
+/// Of the first poll.
+fn result_in(events: &[Event]) -> PollResult {
+    let poll = events.iter().find(|it| it.custom.is_some()).expect("a poll");
+    let votes = poll.reactions.iter().filter(|it| is_vote(&it.emoji));
+    (votes.map(|it| (it.emoji.clone(), it.count)).collect(), poll.poll.expect("a result"))
 }
 
 fn poll() -> Value {
@@ -106,6 +120,52 @@ async fn a_deleted_message_with_many_reactions_shows_none_of_them_before_they_ar
 }
 
 #[tokio::test]
+async fn a_restore_takes_back_votes_and_the_close_with_their_counts() {
+    let cluster = &small().routers(1).start().await;
+    cluster.wait_for_level().await;
+    let room = Room::public(cluster).await;
+    let poll = room.post(poll()).await;
+    assert_eq!(room.react_as("ana", &poll, "1. Home").await, "ok");
+    let copy = cluster.copy_stores().await;
+    for user in ["ana", "bea"] {
+        assert_eq!(room.react_as(user, &poll, "2. Away").await, "ok");
+    }
+    assert_eq!(room.app.code("POST", &format!("{poll}/reactions"), json!({ "emoji": CLOSING })).await, "ok");
+    assert_eq!(room.result().await, (vec![("2. Away".into(), 2)], PollState::new(2, true, false)));
+
+    cluster.put_stores_back(copy).await;
+    let restored = (vec![("1. Home".into(), 1)], PollState::new(1, false, false));
+    becomes("the result of the copy", restored, async || room.result().await).await;
+    assert_eq!(room.react_as("bea", &poll, "1. Home").await, "ok");
+    let page = room.watch(1, &room.visitor_token().await).await.pages.remove(0);
+    assert_eq!(result_in(&page.events), (vec![("1. Home".into(), 2)], PollState::new(2, false, false)));
+    cluster.ctl_ok(&["verify"]);
+}
+
+#[tokio::test]
+async fn an_encrypted_poll_has_the_same_rules() {
+    let cluster = &small().routers(1).start().await;
+    cluster.wait_for_level().await;
+    let (ana, bea) = (Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
+    let messages = format!("{}/messages", ana.group("Club", &["bea"], json!({ "reactions": "emoji" })).await);
+    let poll = json!({
+        "temp_id": "poll", "custom": { "type": "tertulia.poll", "options": 2 },
+        "ciphertext": "AAAA", "nonce": "AAAA", "tag": "AAAA", "key_version": "1", "algorithm": "test",
+    });
+    let path =
+        format!("{messages}/{}/reactions", ana.ok("POST", &messages, poll).await["message"]["id"].as_str().unwrap());
+    let mut accepted = Vec::new();
+    for (user, emoji) in
+        [(&bea, "1."), (&bea, "2."), (&ana, "2."), (&bea, "3."), (&bea, CLOSING), (&ana, CLOSING), (&bea, "1.")]
+    {
+        accepted.push(user.code("POST", &path, json!({ "emoji": emoji })).await == "ok");
+    }
+    assert_eq!(accepted, [true, true, true, false, false, true, false]);
+    let events: Vec<Event> = serde_json::from_value(bea.get(&messages).await["events"].take()).unwrap();
+    assert_eq!(result_in(&events), (vec![("2.".into(), 2)], PollState::new(2, true, false)));
+}
+
+#[tokio::test]
 async fn verify_finds_a_wrong_count() {
     let cluster = &small().routers(1).start().await;
     cluster.wait_for_level().await;
@@ -129,6 +189,16 @@ async fn verify_finds_a_wrong_count() {
         sql.batch_execute(&update("-")).await.unwrap();
     }
     cluster.ctl_ok(&["verify"]);
+}
+
+#[tokio::test]
+async fn a_ban_keeps_the_id_of_a_user_who_has_never_signed_in() {
+    let cluster = &small().routers(1).start().await;
+    cluster.wait_for_level().await;
+    let room = Room::public(cluster).await;
+    assert_eq!(room.app.code("POST", &room.at("bans"), json!({ "user_ids": ["eve"] })).await, "ok");
+    cluster.restart(Member::Router(1)).await;
+    assert_eq!(each(&room.app.get(&room.at("bans")).await["bans"], "user_id"), ["eve"]);
 }
 
 #[tokio::test]
