@@ -152,9 +152,10 @@ impl Room {
     /// Takes a step. Returns `ok` or its error's code, or `None` for a shadowed user, whose response is not checked.
     pub fn take(&mut self, step: Step) -> Option<&'static str> {
         match step {
-            Step::Add(user, ..) | Step::Remove(user, ..) | Step::Reply(user, _)
-                if self.users[user] == Standing::Shadowed =>
-            {
+            Step::Add(user, ..) | Step::Reply(user, _) if self.users[user] == Standing::Shadowed => return None,
+            // Others have seen that reaction, so its removal is not hidden.
+            Step::Remove(user, at, emoji) if self.users[user] == Standing::Shadowed => {
+                self.remove(user, at, emoji);
                 return None;
             }
             Step::Write(author) => self.write(author, None),

@@ -126,6 +126,10 @@ async fn check([small, large]: [&mut Piles; 2], what: (Surface, &Row, Place), ma
 
 /// An error has the callers' refusals.
 async fn perform(piles: &mut Piles, (surface, row, place): (Surface, &Row, Place)) -> Result<Work, String> {
+    // An earlier row's edit may have taken the file from the message.
+    if row.request.contains("attachments/{index}") {
+        piles.discard(place);
+    }
     piles.prepare(place).await;
     let (stage, scene) = (&piles.stage, piles.scene(place));
     let mut refusals = Vec::new();
@@ -138,6 +142,8 @@ async fn perform(piles: &mut Piles, (surface, row, place): (Surface, &Row, Place
         let holder = user.filter(|_| !row.is_of_member).unwrap_or(&scene.member);
         let mut fixtures = Fixtures::new(stage, scene, row, holder.clone()).await;
         let (request, body) = (fixtures.fill(&row.request).await, fixtures.fill(&row.body).await);
+        // The room has that audience already.
+        let body = if request.starts_with("PATCH") { body.replace(r#""granted""#, r#""users""#) } else { body };
         let token = match user {
             Some(user) => Some(user.token.clone()),
             None if caller == Caller::KeyWithScope => Some(UNLIMITED.to_owned()),

@@ -48,6 +48,10 @@ impl Piles {
         self.scenes[place as usize].as_ref().expect("it was prepared")
     }
 
+    pub fn discard(&mut self, place: Place) {
+        self.scenes[place as usize] = None;
+    }
+
     /// Makes a new scene, unless the last one still has its popular message.
     pub async fn prepare(&mut self, place: Place) {
         if let Some(scene) = &self.scenes[place as usize] {
