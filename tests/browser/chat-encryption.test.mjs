@@ -9,7 +9,7 @@ import { after, test } from "node:test";
 import { newUlid } from "../../client/typescript/src/index.js";
 import { launch } from "./support/chromium.mjs";
 import { encryptingPage, press } from "./support/encrypting-page.mjs";
-import { User, choose, messageWith, openConversation, openPage, violations, write } from "./support/stage.mjs";
+import { User, choose, messageWith, openConversation, openPage, rowOf, violations, write } from "./support/stage.mjs";
 
 const browser = await launch();
 after(() => browser.close());
@@ -82,8 +82,11 @@ test("a group requires encryption, and another browser reads it with the recover
 
   const again = await User.named("Ana", ana.account.login);
   assert.deepEqual((await again.call("GET", "/v1/keys/devices")).devices, []);
+  await write(other, "While you were away");
+  await messageWith(other, "While you were away").and(other.locator("[data-seq]")).waitFor();
   const without = await openPage(browser, again);
   await openConversation(without, "Trip");
+  const unread = async () => (await again.call("GET", "/v1/conversations")).conversations[0].unread;
   await press(without, "Set up");
   await see(without, "encryption-offer");
   await press(without, "Turn on in this browser");
@@ -93,8 +96,11 @@ test("a group requires encryption, and another browser reads it with the recover
   await see(without, "lost-key");
   await press(without, "Go back");
   await without.getByRole("textbox", { name: "Recovery key" }).fill(recoveryKey);
+  assert.equal(await unread(), 1, "a message that this browser cannot read yet");
   await press(without, "Restore");
   await messageWith(without, /^A secret$/).waitFor();
+  await messageWith(without, "While you were away").waitFor();
+  await rowOf(without, "Trip").getByTestId("unread").waitFor({ state: "hidden" });
 });
 
 test("a file that was attached before encryption began is sent encrypted", async () => {

@@ -229,6 +229,33 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     assert.ok(await isInView(messageWith(otherDevice, "Read before")));
   });
 
+  test("an answer keeps the place among unread messages, and those with a timer wait until they are shown", async (context) => {
+    const { ana, page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
+      const id = (await ana.write(bruno, "Read before")).message.conversation_id;
+      const change = { settings: { disappear_after_s: 300, disappear_from: "reading" } };
+      await ana.call("PATCH", `/v1/conversations/${id}/settings`, { temp_id: "timer", change });
+      await bruno.writeMany(ana, 60, (number) => `News ${number}.`);
+    });
+    const unread = async () => (await ana.call("GET", "/v1/conversations")).conversations[0].unread;
+    const badge = rowOf(page, "Bruno").getByTestId("unread");
+    await badge.getByText(/^[34]\d$/).waitFor();
+    await write(page, "To the first one");
+    await page.getByText("Your message is below the unread ones").waitFor();
+    await messageWith(page, "To the first one").and(page.locator("[data-seq]")).waitFor();
+    assert.ok(await isInView(messageWith(page, "News 1.")));
+
+    await page.getByTestId("scroller").evaluate((it) => (it.scrollTop = it.scrollHeight));
+    await page.getByTestId("jump-latest").waitFor({ state: "hidden" });
+    await write(page, "At the end");
+    await messageWith(page, "At the end").and(page.locator("[data-seq]")).waitFor();
+    assert.ok(await isInView(messageWith(page, "At the end")));
+    assert.ok((await unread()) >= 30, "the messages that were skipped");
+
+    await page.getByTestId("conversation-menu").click();
+    await page.getByRole("menuitem", { name: "Mark as read" }).click();
+    await badge.waitFor({ state: "hidden" });
+  });
+
   test("a redraw between scrolling up and the scroll event does not return to the end", async (context) => {
     const { page } = await ofAnaAndBruno(context, {}, (ana, bruno) =>
       ana.writeMany(bruno, 40, (number) => `Note ${number}.`),
@@ -530,6 +557,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.keyboard.press("Escape");
     await page.getByTestId("conversation-menu").click();
     await page.getByRole("menuitem", { name: "Mute" }).click();
+    await page.getByRole("menuitem", { name: "8 hours" }).click();
     await page.keyboard.press("Escape");
     await bruno.write(ana, "Muted");
     await rowOf(page, "Bruno").getByText("Muted").waitFor();

@@ -60,7 +60,7 @@ export type NewMessage = Omit<Content, "link"> & WithPayload & {
  */
 export type Countdown = {
     /**
-     * when it goes from this device, at the latest
+     * when it goes from this device at the latest, by `client.clock`
      */
     disappears_at_ms?: number | undefined;
     /**

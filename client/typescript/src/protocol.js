@@ -52,7 +52,7 @@
 /**
  * What this client adds to the event of a disappearing message.
  * @typedef {object} Countdown
- * @property {number} [disappears_at_ms] when it goes from this device, at the latest
+ * @property {number} [disappears_at_ms] when it goes from this device at the latest, by `client.clock`
  * @property {boolean} [waits_for_reading] its timer has not started
  */
 

@@ -996,6 +996,8 @@ export type Welcome = {
     encryption?: EncryptionPolicy;
     /** The fields of their profile that users cannot change: any of `name`, `avatar_url` and `custom`. */
     locked_profile_fields?: string[];
+    /** The server's time. Run the timers of disappearing messages by it, because a device's clock can be wrong. */
+    now_ms?: number;
 };
 
 /**

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { Clock } from "../src/client/clock.js";
 import { failure } from "../src/errors.js";
 import { Rooms } from "../src/rooms/rooms.js";
 import { MessageWindow } from "../src/rooms/window.js";
@@ -26,7 +27,7 @@ test("a message that is deleted while its page loads is not shown", async () => 
 });
 
 test("a room that another's listener closes stays closed", () => {
-  const rooms = new Rooms({ connection: { request: async () => ({}) }, userId: null });
+  const rooms = new Rooms({ clock: new Clock("", null), connection: { request: async () => ({}) }, userId: null });
   const [first, second] = [rooms.watch("R"), rooms.watch("R")];
   first.on("change", () => second.close());
   rooms.apply("room:page", { conversation_id: "R", events: [message(1)], last_seq: 1 });
@@ -40,7 +41,7 @@ function watched({ userId = "me", refuses = () => false, page } = {}) {
     asked.push(data);
     if (refuses(data)) throw failure("bad_request", "unknown field");
   };
-  const rooms = new Rooms({ connection: { request }, userId });
+  const rooms = new Rooms({ clock: new Clock("", null), connection: { request }, userId });
   const [room, common] = [rooms.watch("R"), { conversation_id: "R", viewers: 1_000 }];
   const settings = { pinned: [{ message_id: "m1", message_seq: 1 }] };
   rooms.apply("room:page", { ...common, settings, events: [message(1)], last_seq: 1, ...page });

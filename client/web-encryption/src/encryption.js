@@ -318,6 +318,11 @@ export class PortableEncryption {
     return this.#parts.secret.replace();
   }
 
+  /** Uploads what the backup lacks now, as before a sign-out. Resolves with the number of sessions that it still lacks. */
+  finishBackup() {
+    return this.#parts.finishBackup();
+  }
+
   /** The number of sessions that are not backed up yet, or `null` if this device uses no backup. */
   async notInBackup() {
     await this.#attached?.recovery.started;

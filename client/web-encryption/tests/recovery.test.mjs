@@ -219,13 +219,13 @@ for (const timer of [undefined, { after_s: 600, from: "reading" }]) {
     }
     assert.equal(await unreadAfter(locked), 1);
     const later = await ana.say(phone, "to the new one");
-    assert.equal(await unreadAfter(later), timer ? 2 : 0);
+    assert.equal(await unreadAfter(later), 2);
     await phone.encryption.restoreBackup(key);
     assert.equal(await unreadAfter(later), 0);
   });
 }
 
-test("without a backup, one call marks a message as read that will never be readable", async (t) => {
+test("without a backup, a message that cannot be read stays unread until a later one is read", async (t) => {
   const stage = await open(t);
   const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
   await broken.close();
@@ -235,7 +235,85 @@ test("without a backup, one call marks a message as read that will never be read
   phone.client.show(chat);
   await eventually("the message", () => chat.log.find(lost.id) && chat.unread === 1);
   phone.client.markRead();
+  await Promise.all([phone.read(lost), phone.encryption.hasBackup()]);
+  phone.client.markRead();
+  assert.equal(chat.unread, 1);
+  const later = await ana.say(phone, "to the new one");
+  await reads(phone, later, "to the new one");
+  await eventually("the later one", () => chat.log.find(later.id));
+  phone.client.markRead();
   await eventually("the mark", () => chat.unread === 0);
+});
+
+test("a sign-out finishes the backup, or reports that it could not", async (t) => {
+  const stage = await open(t);
+  const ana = await stage.app("ana");
+  for (const isDown of [false, true]) {
+    const phone = await stage.app(`bea-${isDown}`);
+    const message = await ana.say(phone, "before the key");
+    await reads(phone, message, "before the key");
+    stage.refuse = (route) => route === "POST keys/backup/entries";
+    const key = await phone.encryption.createBackup();
+    assert.equal(await phone.encryption.finishBackup(), 1);
+    const signingOut = phone.client.signOutAndWipe();
+    if (!isDown) stage.refuse = () => false;
+    assert.deepEqual(await signingOut, { serverKnows: true, ...(isDown && { isBackupUnfinished: true }) });
+    assert.equal(await (await stage.app(phone.user)).encryption.restoreBackup(key), isDown ? 0 : 1);
+  }
+});
+
+test("a secret that the app has lost is noticed within a week, and the backup moves to the new one", async (t) => {
+  const [stage, pass] = [await open(t), clock(t)];
+  let secret = randomBytes(32);
+  const recoverySecret = () => secret;
+  const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
+  const message = await ana.say(phone, "history");
+  await reads(phone, message, "history");
+  await usesBackup(phone);
+  await Promise.all([ana.close(), phone.close()]);
+  const { body } = stage.backups.get("bea");
+
+  secret = randomBytes(32);
+  pass(7 * 86_400_000);
+  await stage.app("bea", { recoverySecret, profile: phone.profile });
+  await eventually("the new backup", () => stage.backups.get("bea").body !== body);
+  await reads(await stage.app("bea", { recoverySecret }), message, "history");
+});
+
+test("a supplied secret still opens the entries from before a recovery key replaced it", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => secret })];
+  const message = await ana.say(phone, "history");
+  await reads(phone, message, "history");
+  await usesBackup(phone);
+  await Promise.all([ana.close(), phone.close()]);
+  await (await stage.app("bea")).encryption.createBackup();
+  await reads(await stage.app("bea", { recoverySecret: () => secret }), message, "history");
+});
+
+test("after a restore of the server, the session in use reaches the recovery device and the backup again", async (t) => {
+  const stage = await open(t);
+  const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
+  const [key] = [await broken.encryption.createBackup(), await ana.encryption.createBackup()];
+  await broken.close();
+  await ana.say(broken, "lost in the restore");
+  await usesBackup(ana);
+  await ana.client.stop();
+  ana.client.start();
+  await eventually("the sync", () => ana.client.isCaughtUp);
+
+  stage.recoveryOf("bea").queue = [];
+  stage.backups.get("ana").entries.clear();
+  stage.direct(ana, broken).events.length = 0;
+  stage.server.mailboxes.clear();
+  stage.server.close("ana", 1012);
+  await eventually("the backup", () => stage.backups.get("ana").entries.size === 1);
+  assert.equal(stage.recoveryOf("bea").queue.length, 1);
+  const after = await ana.say(broken, "after it");
+  await ana.close();
+  const phone = await stage.app("bea");
+  await phone.encryption.restoreBackup(key);
+  await reads(phone, after, "after it");
 });
 
 test("a new secret keeps the messages, and the old one gets nothing more", async (t) => {

@@ -31,6 +31,43 @@ test("a message waits until the server has taken or refused its keys", async (t)
   await sent;
 });
 
+test("a member whose queue is full is shown until the server takes the key", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  stage.lie = (route, { results }) =>
+    route === "POST keys/messages"
+      ? { results: results.map(({ id }) => ({ id, status: "limit_reached" })) }
+      : undefined;
+  const sent = await ana.say(bea, "refused");
+  await isShown(ana, sent, ["bea"]);
+  stage.lie = () => undefined;
+  pass(60_000);
+  await ana.devices.of("bea");
+  await isShown(ana, sent, []);
+});
+
+test("in a large group, a member's first device gets the key of the next message", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, group] = [await stage.app("ana"), stage.largeGroup("ana", "bea")];
+  await ana.say(group, "welcome");
+  const bea = await stage.app("bea");
+  pass(3_000);
+  const second = await ana.say(group, "second");
+  await ana.close();
+  assert.equal(await bea.read(second), "second");
+});
+
+test("a text that was written before the device knew of the encryption is encrypted", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea", { alwaysEncrypt: false })];
+  await bea.client.stop();
+  const item = await bea.client.send(bea.with(ana), "written offline");
+  await bea.encryption.setEncrypted(bea.with(ana), true);
+  bea.client.start();
+  const sent = await bea.outcome(item);
+  assert.deepEqual([sent.content, await ana.read(sent)], [undefined, "written offline"]);
+});
+
 test("a new device gets the key of the next message at once", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
@@ -137,7 +174,7 @@ test("an account that a member was merged into is shown", async (t) => {
   await Promise.all([isShown(ana, inGroup, ["caro"]), isShown(ana, direct, ["caro"])]);
 });
 
-test("a message without a key starts no timer until a later one is read, and is not shown as read", async (t) => {
+test("a message without a key starts no timer until the user skips it, and is not shown as read", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
   await broken.close();
@@ -153,7 +190,10 @@ test("a message without a key starts no timer until a later one is read, and is 
   assert.equal(chat.unread, 1);
 
   const later = await ana.say(phone, "to the new one");
-  await eventually("the mark", () => (phone.client.markRead(), chat.readSeq === later.seq));
+  await eventually("the later one", async () => chat.log.find(later.id) && (await phone.read(later)) !== "key_missing");
+  phone.client.markRead();
+  assert.equal(chat.unread, 2);
+  phone.client.reading.markAll(chat);
   ana.with(phone).applyReceipt({ user_id: "bea", delivered_seq: later.seq, read_seq: later.seq });
   const shown = ana.client.timeline(ana.with(phone)).flatMap((it) => it.progress ?? []);
   assert.deepEqual(shown, ["delivered", "read"]);

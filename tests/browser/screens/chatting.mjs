@@ -192,7 +192,13 @@ export const scenes = {
     const chat = await mei.open(ana);
     await until(() => mei.client.typing.in(chat.id).length === 1);
     await phone.tap("Send");
+    await phone.shows("Your message is below the unread ones");
+    await mei.event(ana, (it) => it.content === "Is that all?");
+    await phone.inSight(phone.role("heading", "New messages"));
+    assert.ok(ana.client.shown.unread > 40, "an answer reads nothing");
+    await phone.tap("Go to the latest message");
     await phone.inSight(phone.message("Is that all?"));
+    await until(() => ana.client.shown.unread === 0);
     mei.client.typing.tell(chat, true);
     await phone.shows("typing…");
     await phone.see("typing");

@@ -97,7 +97,7 @@ export class TertuliaElement extends Base {
   encryption;
   /**
    * Supplies the secret of the user's key backup, in place of a recovery key, and turns `encryption` on by default. With `client`, pass it to `Encryption.open`. Shared by the page.
-   * @type {((request: { userId: string, replace: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>) | undefined}
+   * @type {((request: { userId: string, replace: boolean, check?: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>) | undefined}
    */
   recoverySecret;
   /**

@@ -38,7 +38,7 @@ function nameOfBrowser() {
 export async function openEncryption(account, report) {
   const { userId } = account;
   /** @type {import("../tertulia-encryption/index.js").RecoverySecret} */
-  const supplied = ({ replace }) => account.recoverySecret?.({ userId, replace }) ?? [];
+  const supplied = (request) => account.recoverySecret?.({ userId, ...request }) ?? [];
   const recoverySecret = account.recoverySecret ? supplied : undefined;
   const options = { userId, recoverySecret, deviceName: nameOfBrowser(), storesText: true, replacesLostKeys: true };
   const device = await Encryption.open({ ...options, wasm: new URL("../vendor/vodozemac.wasm", import.meta.url) });

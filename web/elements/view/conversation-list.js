@@ -145,14 +145,16 @@ function row(app, { conversation }, isOpen) {
     });
     setText(name, element.dataset.name);
     setText(time, atMs ? words.format.short(atMs) : "");
-    redraw(marks, [kept.pinned, muted, settings.closed], () => [
+    const message = newest?.type === "message" ? newest : null;
+    const hasOlderFailure = chat.hasFailures && message?.progress !== "failed";
+    redraw(marks, [kept.pinned, muted, settings.closed, hasOlderFailure], () => [
+      hasOlderFailure && tick("failed"),
       settings.closed && mark(t.web.closed, icons.lock),
       muted && mark(t.muted, icons.bellOff),
       kept.pinned && mark(t.pinned, icons.pin),
     ]);
     const typing = typingText(client, words, chat, chat.typing);
     const draft = isOpen() || settings.closed ? "" : kept.draft.trim();
-    const message = newest?.type === "message" ? newest : null;
     const summary = previewLeadOf(client, words, chat) + (message ? summaryOf(words, message) : "");
     redraw(preview, [typing, draft, summary, message?.progress], () => {
       if (typing) return [h("span", { class: "accent" }, typing)];

@@ -2,7 +2,7 @@
 //
 // While the user is at the end, `Following` places it. Only what has been in view is marked as read.
 
-import { Following, eventOfRow, messagesView } from "../tertulia-client/views/index.js";
+import { Following, messagesView } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
@@ -40,7 +40,7 @@ export class ConversationLog {
     this.#list = new MessageList({ ...surroundings, reveal: (id) => this.reveal(id) }, t.messages, () =>
       this.#scrolled(),
     );
-    this.#jump = button({ class: "jump", testid: "jump-latest", onclick: () => this.toLatest() });
+    this.#jump = button({ class: "jump", testid: "jump-latest", onclick: () => this.#skipToLatest() });
     this.element = h("div", { class: "log" }, this.#list.element, this.#jump);
     for (const element of [this.#list.element, this.#list.column]) this.#resizes.observe(element);
   }
@@ -64,11 +64,20 @@ export class ConversationLog {
     this.#settle();
   }
 
-  /** The user skips what is unread. */
-  toLatest() {
+  /** The user has sent a message. Among unread ones, they keep their place. */
+  sent() {
+    if (!this.#follows && this.#firstUnread) toast(t.sentBelowUnread);
+    else this.#toLatest();
+  }
+
+  #skipToLatest() {
+    this.#client.reading.markAll(this.#conversation);
+    this.#toLatest();
+  }
+
+  #toLatest() {
     this.#list.scrollToEndOr();
     this.#follows = true;
-    if (this.#client.shown === this.#conversation) this.#client.markRead();
     this.render();
   }
 
@@ -141,11 +150,14 @@ export class ConversationLog {
     }
   }
 
+  get #firstUnread() {
+    const { unread, readSeq } = this.#conversation;
+    return unread > 0 ? this.#following.firstUnread(this.#list.rows, readSeq) : undefined;
+  }
+
   #follow() {
     const conversation = this.#conversation;
-    const isUnread = (/** @type {Row} */ row) =>
-      (eventOfRow(row)?.message_no ?? 0) > conversation.readNo && !(row.type === "message" && row.wasWatched);
-    const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
+    const firstUnread = this.#lacksUnread ? undefined : this.#firstUnread;
     const state = { isWatched: isWatched(this.#app, this.#list), hasUnread: conversation.unread > 0 };
     this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, state));
     this.#follows = this.#list.isAtEnd;
@@ -177,9 +189,10 @@ export class ConversationLog {
       this.#client.shown !== this.#conversation
     )
       return;
-    const seen = this.#list.lastSeen();
-    if (this.#follows) this.#client.markRead();
-    else if (seen) this.#client.markRead(seen);
+    const rows = this.#list.rowsInView;
+    this.#following.passed(rows);
+    const isCurrent = this.#list.rows === this.#view.getSnapshot().items;
+    this.#view.see(rows, { isAtEnd: this.#follows && isCurrent });
   }
 
   #headText() {

@@ -2,8 +2,10 @@
 
 import { infoOf } from "../model/rights.js";
 import {
+  MUTE_SECONDS,
   conversationActions,
   leaveHintOf,
+  markAsRead,
   mutedUntilMs,
   removeConversation,
   turnOnEncryption,
@@ -12,24 +14,31 @@ import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
 import { titleOf } from "../words/names.js";
-import { t } from "../words/texts.js";
+import { t, words } from "../words/texts.js";
 import { blockItem, reportItem } from "./message-menu.js";
 
 /**
  * How the user keeps it. Only the user sees that.
  * @param {App} app
  * @param {Conversation} conversation
+ * @param {Element} anchor
  */
-function keepItems({ client, go }, conversation) {
+function keepItems({ client, go }, conversation, anchor) {
   if (conversation.isOnlyWatched) return [];
-  const { pinned, archived, marked_unread: isMarked } = conversation.kept;
+  const { pinned, archived } = conversation.kept;
   const muted = infoOf(client, conversation).isMuted;
   const keep = (/** @type {import("../tertulia-client/index.js").KeptChange} */ change) => () =>
     attempt(client.keep(conversation, change));
   const markUnread = () => {
     if (client.shown === conversation) go(null);
-    keep({ marked_unread: !isMarked })();
+    keep({ marked_unread: true })();
   };
+  const muteFor = (/** @type {number} */ seconds) => ({
+    id: String(seconds),
+    label: seconds === Infinity ? t.muteAlways : words.format.duration(seconds),
+    run: () => client.keep(conversation, { muted_until_ms: mutedUntilMs(seconds) }),
+  });
+  const mute = () => openMenu(anchor, t.mute, ...MUTE_SECONDS.map(muteFor).map(menuItem));
   const remove = () =>
     confirmed({ title: t.deleteChatTitle, text: t.clearHint, action: t.delete }, () => {
       if (client.shown === conversation) go(null);
@@ -38,12 +47,10 @@ function keepItems({ client, go }, conversation) {
   const allowed = conversationActions(client, conversation);
   return [
     menuEntry(pinned ? "unpin" : "pin", "pin", keep({ pinned: !pinned }), { testid: "menu-pin" }),
-    menuEntry(
-      muted ? "unmute" : "mute",
-      muted ? "bell" : "bellOff",
-      keep({ muted_until_ms: muted ? 0 : mutedUntilMs(Infinity) }),
-    ),
-    allowed.markUnread && menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
+    muted ? menuEntry("unmute", "bell", keep({ muted_until_ms: 0 })) : menuEntry("mute", "bellOff", mute),
+    allowed.markRead
+      ? menuEntry("markRead", "eye", () => markAsRead(client, conversation))
+      : menuEntry("markUnread", "eye", markUnread),
     menuEntry(archived ? "unarchive" : "archive", "archive", keep({ archived: !archived }), { testid: "menu-archive" }),
     allowed.unfollow && menuEntry("unfollow", "signOut", () => client.rooms?.unfollow(conversation.id)),
     allowed.remove && menuEntry("deleteChat", "trash", remove, { isDanger: true }),
@@ -56,7 +63,7 @@ function keepItems({ client, go }, conversation) {
  * @param {Element} anchor
  */
 export function openKeepMenu(app, conversation, anchor) {
-  const entries = menuEntries(app, { type: "conversation", conversation }, keepItems(app, conversation));
+  const entries = menuEntries(app, { type: "conversation", conversation }, keepItems(app, conversation, anchor));
   openMenu(anchor, titleOf(app.client, conversation), ...entries.map(menuItem));
 }
 
@@ -90,7 +97,7 @@ export function openConversationMenu(app, conversation, anchor) {
       menuEntry("encrypt", "lock", () =>
         confirmed(offer, () => attempt(turnOnEncryption(client, encryption, conversation))),
       ),
-    ...keepItems(app, conversation),
+    ...keepItems(app, conversation, anchor),
     allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
     allowed.leave && menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),
     allowed.block && peerId && blockItem(client, peerId),

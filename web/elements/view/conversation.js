@@ -50,7 +50,7 @@ export class ConversationView {
     this.#keys = keysNotice(app, conversation);
     this.#pinned = pinnedBar(app, conversation);
     this.#composer = new Composer(app, conversation, {
-      sent: () => this.#log.toLatest(),
+      sent: () => this.#log.sent(),
       rows: () => this.#log.rows,
       messages: () => this.#log.messages,
     });

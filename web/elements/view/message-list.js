@@ -2,7 +2,7 @@
 // Only the rows around those in view are drawn.
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
-import { eventOfRow, rowsAround, showsMessage } from "../tertulia-client/views/index.js";
+import { rowsAround, showsMessage } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, focusNear, h } from "../ui/dom.js";
@@ -126,11 +126,13 @@ export class MessageList {
     this.#keepPlace();
   }
 
-  /** The newest message that is in view, or above it. */
-  lastSeen() {
-    const bottom = this.element.scrollTop + this.element.clientHeight - SEEN_PX;
-    const row = this.#drawn.findLast((it) => eventOfRow(it) && this.#topOf(it) < bottom);
-    return row && eventOfRow(row);
+  get rowsInView() {
+    const { scrollTop, clientHeight } = this.element;
+    return this.#drawn.filter((row) => {
+      const { offsetTop = Infinity, offsetHeight = 0 } = this.#views.elementOf(row) ?? {};
+      const inViewPx = Math.min(offsetTop + offsetHeight, scrollTop + clientHeight) - Math.max(offsetTop, scrollTop);
+      return inViewPx >= Math.min(SEEN_PX, offsetHeight / 2);
+    });
   }
 
   /** Returns whether the message is in the list. */

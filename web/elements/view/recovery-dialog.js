@@ -102,15 +102,15 @@ export function openRecoveryDialog(keys, step = "start") {
 export function beforeSignOut(keys) {
   const element = h("div", { class: "form" });
   const render = () => {
-    const { recovery } = keys.getSnapshot();
-    const { hint, button: offer } = signOutAdvice(recovery) ?? {};
+    const state = keys.getSnapshot();
+    const { hint, button: offer } = signOutAdvice(state.recovery, state) ?? {};
     const onclick = choosing(() => openRecoveryDialog(keys, offer?.step));
-    redraw(element, recovery, () => [
+    redraw(element, [hint, offer?.text], () => [
       hint && h("p", {}, t.encryption[hint]),
       offer && button({ class: "secondary", onclick }, t.encryption[offer.text]),
     ]);
   };
   render();
-  keys.reload().then(render, () => {});
+  Promise.allSettled([keys.reload(), keys.finishBackup()]).then(keys.subscribe(render));
   return element;
 }

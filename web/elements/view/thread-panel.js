@@ -1,6 +1,7 @@
 // A thread beside its conversation. It follows and marks as read as the main column does.
 
 import { Following, eventOfRow, threadView } from "../tertulia-client/views/index.js";
+import { toast } from "../ui/announce.js";
 import { isTouch } from "../ui/dom.js";
 import { t } from "../words/texts.js";
 import { Composer } from "./composer.js";
@@ -35,7 +36,7 @@ export class ThreadPanel {
     this.#unsubscribe = this.#excerpt.subscribe(app.changed);
     const composer = new Composer(app, conversation, {
       thread: id,
-      sent: () => this.#toLatest(),
+      sent: () => this.#sent(),
       rows: () => this.#excerpt.getSnapshot().items,
     });
     const reveal = (/** @type {string} */ it) => this.reveal(it);
@@ -55,11 +56,8 @@ export class ThreadPanel {
     showExcerpt(this.#list, this.#excerpt);
     if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
     if (this.#follows && this.#isComplete) {
-      const readSeq = this.#excerpt.readSeq();
-      const firstUnread = this.#list.rows.find((row) =>
-        eventOfRow(row)?.thread ? (eventOfRow(row)?.seq ?? 0) > readSeq : false,
-      );
-      this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, { isWatched: isWatched(this.#app, this.#list) }));
+      const state = { isWatched: isWatched(this.#app, this.#list) };
+      this.#list.scrollToEndOr(this.#following.stopAt(this.#firstUnread, state));
       this.#follows = this.#list.isAtEnd;
     }
     this.#noteSeen();
@@ -98,8 +96,14 @@ export class ThreadPanel {
     return this.#client.state !== "online" || (!isLoading && !error && !this.#lacksUnread);
   }
 
-  #toLatest() {
-    this.#excerpt.markRead();
+  get #firstUnread() {
+    const replies = this.#list.rows.filter((row) => eventOfRow(row)?.thread);
+    return this.#following.firstUnread(replies, this.#excerpt.readSeq());
+  }
+
+  /** Among unread replies, the user keeps their place. */
+  #sent() {
+    if (!this.#follows && this.#firstUnread) return toast(t.sentBelowUnread);
     this.#list.scrollToEndOr();
     this.#follows = true;
   }
@@ -110,7 +114,9 @@ export class ThreadPanel {
   }
 
   #noteSeen() {
-    const seen = this.#isComplete && isWatched(this.#app, this.#list) && this.#list.lastSeen();
-    if (seen) this.#excerpt.markRead(seen);
+    if (!this.#isComplete || !isWatched(this.#app, this.#list)) return;
+    const rows = this.#list.rowsInView;
+    this.#following.passed(rows);
+    this.#excerpt.see(rows);
   }
 }

@@ -14,6 +14,8 @@ import { openKeyStore, openPrivateDatabase } from "./storage";
 export type RecoverySecret = (request: {
   userId: string;
   replace: boolean;
+  /** The device only compares the secret with its own. Return an empty list to skip that. */
+  check?: boolean;
 }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>;
 
 export interface EncryptionOptions {
@@ -50,7 +52,7 @@ async function open(setup: EncryptionSetup, options: EncryptionOptions): Promise
   });
   const { always: alwaysEncrypt, deviceName = DEVICE_NAMES[Platform.OS], recoverySecret: supply } = options;
   const recoverySecret =
-    supply && (({ replace }: { replace: boolean }) => supply({ userId: String(setup.userId), replace }));
+    supply && ((request: { replace: boolean }) => supply({ userId: String(setup.userId), ...request }));
   const settings = {
     userId: setup.userId,
     alwaysEncrypt,

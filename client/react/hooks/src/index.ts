@@ -12,7 +12,7 @@ export {
 } from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
 export { useMessages, useMessagesAround, usePinnedBar, usePins, useThread } from "./messages.ts";
-export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
+export type { ConversationMessages, PagedMessages, ReadableMessages, ScreenOptions } from "./messages.ts";
 export { type OpenedClient, useOpenClient } from "./open.ts";
 export { type MemberRow, type Members, useMembers, usePresence, useProfile } from "./people.ts";
 export { type RoomControls, useRoom } from "./rooms.ts";

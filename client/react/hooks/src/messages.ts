@@ -3,6 +3,7 @@ import type { Event } from "tertulia-client";
 import {
   type Messages,
   type PinnedBar,
+  type Row,
   contextView,
   messagesView,
   pinnedBarView,
@@ -17,7 +18,7 @@ import { useView } from "./values.ts";
 export interface ScreenOptions {
   /** Whether the screen has the focus. Default: `true`. */
   active?: boolean;
-  /** Marks all messages as read while the screen is active and the app is in front. Default: `true`. */
+  /** Counts all rendered messages as seen while the screen is active and the app is in front. Default: `true`. */
   markRead?: boolean;
 }
 
@@ -34,7 +35,12 @@ export interface PagedMessages extends Messages {
   loadOlder(): Promise<void>;
 }
 
-export interface ConversationMessages extends PagedMessages {
+export interface ReadableMessages extends PagedMessages {
+  /** Reports the rows in view, for a list that passes `markRead: false`. It does nothing unless the user can see the screen. */
+  see(rows: Row[], position?: { isAtEnd?: boolean }): void;
+}
+
+export interface ConversationMessages extends ReadableMessages {
   /** Marks messages as read up to this one, or all of them. It does nothing unless the user can see the screen. */
   markRead(message?: Event): void;
   /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
@@ -65,6 +71,11 @@ export function useMessages(
   const messages = useView(view);
   const visible = useScreen(id, active);
   const markRead = useCallback((message?: Event) => void (visible() && client.markRead(message)), [client, visible]);
+  const see = useCallback<ReadableMessages["see"]>(
+    // Messages that arrived after this rendering lie beyond its end.
+    (rows, position) => void (visible() && view.see(rows, view.getSnapshot() === messages ? position : undefined)),
+    [view, messages, visible],
+  );
 
   useEffect(() => {
     const conversation = visible();
@@ -73,15 +84,14 @@ export function useMessages(
 
   useEffect(() => {
     if (!marksAll) return;
-    // Only what was rendered counts as read.
-    const mark = () => view.getSnapshot() === messages && markRead();
+    const mark = () => see(messages.items, { isAtEnd: true });
     mark();
     return client.on("change", mark);
-  }, [client, view, messages, marksAll, markRead]);
+  }, [client, messages, marksAll, see]);
 
   return useMemo(
-    () => ({ ...messages, loadOlder: view.loadOlder, reach: view.reach, locate: view.locate, markRead }),
-    [messages, view, markRead],
+    () => ({ ...messages, loadOlder: view.loadOlder, reach: view.reach, locate: view.locate, markRead, see }),
+    [messages, view, markRead, see],
   );
 }
 
@@ -90,21 +100,21 @@ export function useThread(
   id: string,
   messageId: string,
   { active = true, markRead = true }: ScreenOptions = {},
-): PagedMessages {
+): ReadableMessages {
   const client = useClient();
   const view = useMemo(() => threadView(client, id, messageId), [client, id, messageId]);
   const messages = useView(view);
   const visible = useScreen(id, active);
+  const see = useCallback((rows: Row[]) => void (visible() && view.see(rows)), [view, visible]);
 
   useEffect(() => {
     if (!markRead) return;
-    // Only what was rendered counts as read.
-    const mark = () => view.getSnapshot() === messages && visible() && view.markRead();
+    const mark = () => see(messages.items);
     mark();
     return client.on("change", mark);
-  }, [client, view, messages, markRead, visible]);
+  }, [client, messages, markRead, see]);
 
-  return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
+  return useMemo(() => ({ ...messages, loadOlder: view.loadOlder, see }), [messages, view, see]);
 }
 
 /** The pinned message to show above a chat, or `null`. `next` moves on to the one that was pinned before it. */

@@ -16,6 +16,9 @@ export class UiMessages {
         locate: (messageId: string) => Promise<number | null>;
         reach: (messageId: string, knownSeq?: number, eventsMax?: number) => Promise<string | null>;
         trim: () => void;
+        see: (rows: import("../views/rows.js").Row[], { isAtEnd }?: {
+            isAtEnd?: boolean;
+        }) => void;
         /**
          * the listener is called when there is a new snapshot
          */

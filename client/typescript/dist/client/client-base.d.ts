@@ -83,13 +83,15 @@ export class ClientBase {
     signOut(which?: import("../protocol.js").SignOut): Promise<void>;
     /**
      * Ends this sign-in and its notifications if the server answers within `timeoutMs`, and then wipes in any case.
+     * Before that, it waits as long for a key backup that is unfinished.
      * @param {{ timeoutMs?: number }} [options]
-     * @returns {Promise<{ serverKnows: boolean }>}
+     * @returns {Promise<{ serverKnows: boolean, isBackupUnfinished?: boolean }>}
      */
     signOutAndWipe({ timeoutMs }?: {
         timeoutMs?: number;
     }): Promise<{
         serverKnows: boolean;
+        isBackupUnfinished?: boolean;
     }>;
     /**
      * Stops permanently, and removes all of the user's data, including unsent messages. May reject with a `StorageError`.

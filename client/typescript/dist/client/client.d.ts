@@ -24,6 +24,10 @@ export class Client extends ClientBase {
     presence: import("./presence.js").Presence;
     /** @type {Pick<import("./screen.js").Screen, "show" | "peek">} for a list that reports its rows, with `previews: "onScreen"` */
     screen: Pick<import("./screen.js").Screen, "show" | "peek">;
+    /** @type {Pick<import("./reading.js").Reading, "see" | "seeThread" | "markAll">} for screens, which report what they show */
+    reading: Pick<import("./reading.js").Reading, "see" | "seeThread" | "markAll">;
+    /** @type {Pick<import("./clock.js").Clock, "now" | "onDevice">} the server's time, to compare with that of an event */
+    clock: Pick<import("./clock.js").Clock, "now" | "onDevice">;
     /** Whom this user has blocked: `blocks.has(userId)`. */
     blocks: import("./blocks.js").Blocks;
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
@@ -128,8 +132,8 @@ export class Client extends ClientBase {
     /** Fetches `conversation.members` of a group that is not shown. */
     loadMembers(conversation: Conversation): Promise<void>;
     /**
-     * Marks the shown conversation as read: up to and including `message`, or all of it that is held. Encrypted messages at
-     * its end stay unread while this device has yet to open the backup.
+     * Marks the shown conversation as read: up to and including `message`, or all of it that is held. The mark stops before
+     * messages that this device cannot read, and before those with a timer that it does not hold. A screen calls `reading.see`.
      */
     markRead(message?: Event | undefined): void;
     /**

@@ -39,6 +39,8 @@ export class Core {
     streams: Streams;
     /** @type {Background} */
     background: Background;
+    /** @type {Reading} */
+    reading: Reading;
     /** @type {Previews} */
     previews: Previews;
     /** @type {Screen} */
@@ -48,6 +50,7 @@ export class Core {
     stores: Store[];
     cacheStore: Store | null;
     features: Features;
+    clock: Clock;
     connection: Connection;
     conversations: Conversations;
     outbox: Outbox;
@@ -130,10 +133,12 @@ import { Keeper } from "./keeper.js";
 import { Cache } from "../storage/cache.js";
 import { Streams } from "./streams.js";
 import { Background } from "./background.js";
+import { Reading } from "./reading.js";
 import { Previews } from "./previews.js";
 import { Screen } from "./screen.js";
 import { Store } from "../storage/store.js";
 import { Features } from "./features.js";
+import { Clock } from "./clock.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { Outbox } from "./outbox.js";

@@ -12,6 +12,7 @@ export class Disappearing {
 export type Conversation = import("../model/conversation.js").Conversation;
 export type DisappearingParts = {
     me: string;
+    clock: import("./clock.js").Clock;
     all: () => Conversation[];
     updated: (conversation: Conversation) => void;
 };

@@ -1,12 +1,15 @@
 export class Members {
     /**
-     * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
+     * @param {{ me: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
      */
-    constructor({ connection, changed }: {
+    constructor({ me, connection, changed }: {
+        me: string;
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
         changed: () => void;
     });
     load(conversation: Conversation): Promise<void>;
+    /** Fetches the marks again if a member has yet to read the user's last message. Receipts are pushed only for the newest events. */
+    loadMarks(conversation: Conversation): Promise<void>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;

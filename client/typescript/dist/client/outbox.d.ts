@@ -25,9 +25,9 @@ export class Outbox {
      * @param {string} [tempId] where it must be known before, for what was encrypted with it
      * @param {number} [afterSeq]
      * @param {Outgoing["uploads"]} [uploads]
-     * @param {Pick<Outgoing, "fromAudience">} [origin]
+     * @param {Pick<Outgoing, "fromAudience" | "poll">} [origin]
      */
-    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number, uploads?: Outgoing["uploads"], origin?: Pick<Outgoing, "fromAudience">): Outgoing;
+    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number, uploads?: Outgoing["uploads"], origin?: Pick<Outgoing, "fromAudience" | "poll">): Outgoing;
     /** Resolves once the storage has it, or has failed to take it: then it is in memory only, and is sent all the same. */
     kept(item: Outgoing): Promise<void>;
     /** Stores a change, unless another window has sent or discarded the item: then it goes here too. */
@@ -139,6 +139,13 @@ export type Outgoing = {
      * it is for a room, where its ack does not mean that the user has a row
      */
     fromAudience?: boolean | undefined;
+    /**
+     * for a vote: the version that the user saw
+     */
+    poll?: {
+        editedAtMs: number;
+        wasOnline: boolean;
+    } | undefined;
     /**
      * in the storage
      */

@@ -160,6 +160,8 @@ export class Conversation {
     applyEvent(event: Event): void;
     /** A `dm:receipt`. */
     applyReceipt(receipt: import("../protocol.js").Receipt): void;
+    /** The marks in a list of members. A newcomer's begin at their joining, which says nothing about earlier messages. */
+    applyMarks(members: Member[]): void;
     readUpTo(event: Pick<Event, "seq" | "message_no">): void;
     /**
      * Members as they were at `asOf` or later.

@@ -6,10 +6,10 @@ export function targetOf(event: Event): {
 /**
  * @param {Event} message
  * @param {Event} event
- * @param {string} me whose reactions are `mine`
+ * @param {string | null} me whose reactions are `mine`
  * @returns {Event}
  */
-export function revise(message: Event, event: Event, me: string): Event;
+export function revise(message: Event, event: Event, me: string | null): Event;
 /**
  * What stays of a message that is deleted or has disappeared.
  * @param {Event} message

@@ -2,6 +2,7 @@
  * @typedef {object} RoomSession
  * @property {import("../client/connection.js").Connection} connection
  * @property {string | null} userId `null` for a visitor
+ * @property {import("../client/clock.js").Clock} clock
  * @property {typeof import("../environment.js").fillRandom} random
  * @property {(userId: string) => boolean} [isBlocked]
  */
@@ -24,6 +25,7 @@ export type RoomSession = {
      * `null` for a visitor
      */
     userId: string | null;
+    clock: import("../client/clock.js").Clock;
     random: typeof import("../environment.js").fillRandom;
     isBlocked?: ((userId: string) => boolean) | undefined;
 };

@@ -1,9 +1,9 @@
 export class MessageWindow {
     /**
-     * @param {string} me whose reactions are `mine`
+     * @param {string | null} me whose reactions are `mine`
      * @param {Pick<HistoryPage, "events" | "last_seq" | "has_more">} page
      */
-    constructor(me: string, { events, last_seq, has_more }?: Pick<HistoryPage, "events" | "last_seq" | "has_more">);
+    constructor(me: string | null, { events, last_seq, has_more }?: Pick<HistoryPage, "events" | "last_seq" | "has_more">);
     firstSeq: number;
     hasEarlier: boolean | undefined;
     get messages(): Event[];

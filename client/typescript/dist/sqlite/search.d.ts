@@ -2,11 +2,13 @@
  * @param {import("./database.js").Database} database
  * @param {number} user
  * @param {string} text
- * @param {SearchOptions} options
+ * @param {SearchOptions & { nowMs: number }} options
  * @param {boolean} [hasDecrypted] whether there is a table of decrypted texts
  * @returns {Promise<{ hits: import("../client/search.js").FoundMessage[], next?: string }>}
  */
-export function search(database: import("./database.js").Database, user: number, text: string, { conversation, limit, cursor, onlyEncrypted }: SearchOptions, hasDecrypted?: boolean): Promise<{
+export function search(database: import("./database.js").Database, user: number, text: string, { conversation, limit, cursor, onlyEncrypted, nowMs }: SearchOptions & {
+    nowMs: number;
+}, hasDecrypted?: boolean): Promise<{
     hits: import("../client/search.js").FoundMessage[];
     next?: string;
 }>;

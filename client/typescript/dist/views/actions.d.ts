@@ -85,7 +85,14 @@ export function conversationActions(client: Client, conversation: Conversation):
     remove: boolean;
     block: boolean;
     report: boolean;
+    markRead?: boolean;
 };
+/**
+ * The menu's "Mark as read". It also passes messages that the user has not seen, and starts their timers.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function markAsRead(client: Client, conversation: Conversation): Promise<void>;
 /**
  * The roles that the user can give to a member, each with the key of its text. A group of the app gets no new owner.
  * @param {Conversation} group

@@ -7,6 +7,7 @@
 export function threadView(client: Client, id: string, thread: string): {
     readSeq: () => number;
     markRead: (upTo?: import("../index.js").Event | undefined) => void;
+    see: (rows: import("./rows.js").Row[]) => void;
     loadOlder: () => Promise<void>;
     /**
      * the listener is called when there is a new snapshot

@@ -5,6 +5,7 @@
  */
 export function keysView(client: Client, encryption: KeysEncryption): {
     reload: () => Promise<RecoveryState>;
+    finishBackup: () => Promise<void>;
     dismiss: () => void;
     run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
     otherDevices: () => Promise<OtherDevice[]>;
@@ -41,6 +42,7 @@ export type KeysEncryption = {
     hasBackup(): Promise<boolean>;
     hasRecoveryKey(): Promise<boolean>;
     notInBackup(): Promise<number | null>;
+    finishBackup?(): Promise<number>;
     createBackup(): Promise<string>;
     restoreBackup(recoveryKey: string): Promise<unknown>;
     replaceSuppliedSecret(): Promise<boolean>;
@@ -53,6 +55,10 @@ export type KeysEncryption = {
 };
 export type Keys = {
     recovery: RecoveryState;
+    /**
+     * this device has keys that the backup lacks. `finishBackup` finds that out
+     */
+    isBackupUnfinished?: boolean | undefined;
     /**
      * why this device cannot encrypt, such as `limit_reached`
      */
@@ -78,6 +84,7 @@ import type { RecoveryAction } from "./recovery.js";
  */
 declare function newKeysView(client: Client, encryption: KeysEncryption): {
     reload: () => Promise<RecoveryState>;
+    finishBackup: () => Promise<void>;
     dismiss: () => void;
     run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
     otherDevices: () => Promise<OtherDevice[]>;

@@ -15,6 +15,9 @@ export function messagesView(client: import("../client/client.js").Client, id: s
     locate: (messageId: string) => Promise<number | null>;
     reach: (messageId: string, knownSeq?: number, eventsMax?: number) => Promise<string | null>;
     trim: () => void;
+    see: (rows: import("./rows.js").Row[], { isAtEnd }?: {
+        isAtEnd?: boolean;
+    }) => void;
     /**
      * the listener is called when there is a new snapshot
      */

@@ -12,9 +12,12 @@ export function recoveryPage(recovery: RecoveryState, step?: RecoveryStep): Reco
 /**
  * What a user must know before signing out.
  * @param {RecoveryState} recovery
+ * @param {{ isBackupUnfinished?: boolean }} [keys]
  * @returns {RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null}
  */
-export function signOutAdvice(recovery: RecoveryState): RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null;
+export function signOutAdvice(recovery: RecoveryState, { isBackupUnfinished }?: {
+    isBackupUnfinished?: boolean;
+}): RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null;
 /**
  * The text for an error of the encryption; `undefined` for those that `errorText` explains.
  * @param {unknown} error

@@ -4,15 +4,20 @@ export class ThreadMarks {
     /**
      * @param {Client} client
      * @param {string} id of the conversation
-     * @param {() => Row[]} rows of the thread
+     * @param {() => { items: Row[], hasOlder: boolean }} messages of the thread
      */
-    constructor(client: Client, id: string, rows: () => Row[]);
+    constructor(client: Client, id: string, messages: () => {
+        items: Row[];
+        hasOlder: boolean;
+    });
     /** The replies up to this one are read. The user's own reply counts too, unless it keeps earlier messages unread. */
     readSeq: () => number;
-    /** Marks the thread as read, up to this message or to its end. The conversation's own mark follows, as far as all before is seen. */
+    /** Marks the thread as read, up to this message or to its end. All of its rows until there count as seen. */
     markRead: (/** @type {Event | undefined} */ upTo?: Event | undefined) => void;
+    /** Reports the rows in view. */
+    see: (/** @type {Row[]} */ rows: Row[]) => void;
     #private;
 }
 import type { Event } from "../index.js";
-import type { Client } from "../index.js";
 import type { Row } from "./rows.js";
+import type { Client } from "../index.js";

@@ -188,8 +188,9 @@ export class ClientBase {
 
   /**
    * Ends this sign-in and its notifications if the server answers within `timeoutMs`, and then wipes in any case.
+   * Before that, it waits as long for a key backup that is unfinished.
    * @param {{ timeoutMs?: number }} [options]
-   * @returns {Promise<{ serverKnows: boolean }>}
+   * @returns {Promise<{ serverKnows: boolean, isBackupUnfinished?: boolean }>}
    */
   signOutAndWipe({ timeoutMs = SIGN_OUT_MS } = {}) {
     return signOutAndWipe(this.#core, timeoutMs);

@@ -10,7 +10,6 @@ import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
 import { lookUp } from "./look-up.js";
 import { patiently } from "./patience.js";
-import { markRead } from "./reading.js";
 import { signedOut } from "./rest.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
@@ -87,6 +86,10 @@ export class Client extends ClientBase {
     this.presence = core.presence;
     /** @type {Pick<import("./screen.js").Screen, "show" | "peek">} for a list that reports its rows, with `previews: "onScreen"` */
     this.screen = core.screen;
+    /** @type {Pick<import("./reading.js").Reading, "see" | "seeThread" | "markAll">} for screens, which report what they show */
+    this.reading = core.reading;
+    /** @type {Pick<import("./clock.js").Clock, "now" | "onDevice">} the server's time, to compare with that of an event */
+    this.clock = core.clock;
     /** Whom this user has blocked: `blocks.has(userId)`. */
     this.blocks = core.blocks;
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
@@ -203,7 +206,7 @@ export class Client extends ClientBase {
    * @param {{ thread?: string, dayOf?: (ms: number) => number }} [options] with `thread`, unsent replies in it are included
    */
   excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
-    const reader = { me: this.userId, readNo: conversation.readNo, readSeq: conversation.readSeq, nowMs: Date.now() };
+    const reader = { me: this.userId, readNo: conversation.readNo, readSeq: conversation.readSeq, nowMs: this.clock.now() };
     const left = events.filter(({ seq }) => seq > conversation.goneSeq).map((event) => timed(event, reader));
     const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, thread };
     const items = excerpt(left, conversation, this.outgoing(conversation), options);
@@ -271,6 +274,7 @@ export class Client extends ClientBase {
     if (conversation) {
       conversation.unreadFromNo = conversation.unread > 0 ? conversation.readNo : null;
       this.#core.intake.look(conversation);
+      void this.#core.members.loadMarks(conversation);
       this.streams.load(conversation);
       this.#core.watchPresence();
       if (conversation.peerId && !this.#core.screen.isActive) this.presence.refresh(conversation.peerId);
@@ -293,8 +297,8 @@ export class Client extends ClientBase {
   }
 
   /**
-   * Marks the shown conversation as read: up to and including `message`, or all of it that is held. Encrypted messages at
-   * its end stay unread while this device has yet to open the backup.
+   * Marks the shown conversation as read: up to and including `message`, or all of it that is held. The mark stops before
+   * messages that this device cannot read, and before those with a timer that it does not hold. A screen calls `reading.see`.
    */
   markRead(/** @type {Event | undefined} */ message = undefined) {
     const conversation = this.#core.shown;
@@ -302,7 +306,7 @@ export class Client extends ClientBase {
     const isReal = message?.conversation_id === conversation?.id && !conversation?.notified.some((it) => it.id === message?.id);
     const last = isReal ? message : conversation?.log.last;
     // What is known to be there and is not held yet is unread all the same, and this cannot change it.
-    if (conversation && last) markRead(this.#core, conversation, last);
+    if (conversation && last) this.#core.reading.seeHeld(conversation, last);
   }
 
   /**

@@ -14,6 +14,7 @@ import { memoryStorage, storageOf } from "../storage/storage.js";
 import { Store } from "../storage/store.js";
 import { Background } from "./background.js";
 import { Blocks } from "./blocks.js";
+import { Clock } from "./clock.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { applyDeletion } from "./deletion.js";
@@ -34,6 +35,7 @@ import { PlaintextGuard } from "./plaintext.js";
 import { Presence } from "./presence.js";
 import { Previews } from "./previews.js";
 import { applyPush, arrived, took } from "./pushes.js";
+import { Reading } from "./reading.js";
 import { Rest } from "./rest.js";
 import { SCREENS_LEVEL, Screen } from "./screen.js";
 import { Sender } from "./sender.js";
@@ -83,6 +85,8 @@ export class Core {
   streams = new Streams(this);
   /** @type {Background} */
   background = new Background(this);
+  /** @type {Reading} */
+  reading = new Reading(this);
   /** @type {Previews} */
   previews;
   /** @type {Screen} */
@@ -105,6 +109,7 @@ export class Core {
     this.stores = [store, cacheStore];
     this.cacheStore = options.cache === null ? null : cacheStore;
     this.features = new Features(key, this.cacheStore);
+    this.clock = new Clock(key, this.cacheStore);
     /** @type {Connection} */
     const connection = new Connection({
       url: endpointOf(options.url),
@@ -153,6 +158,7 @@ export class Core {
     };
     this.disappearing = new Disappearing({
       me,
+      clock: this.clock,
       all: () => conversations.all,
       updated: (conversation) => {
         this.encryption?.touched(conversation);
@@ -192,7 +198,7 @@ export class Core {
         if (this.background.isActive) changed();
       },
     });
-    this.members = new Members({ connection, changed });
+    this.members = new Members({ me, connection, changed });
     /** Who is online: `presence.of(userId)`. */
     this.presence = new Presence({ connection, changed, read: (id) => this.screen.readPresence(id) });
     /** Whom this user has blocked: `blocks.has(userId)`. */
@@ -290,6 +296,7 @@ export class Core {
     await this.names.load();
     await this.blocks.restore();
     await this.features.load();
+    await this.clock.load();
     await this.plaintext.load();
     const { rev, snapshots } = (await this.cache?.load()) ?? { rev: 0, snapshots: [] };
     for (const snapshot of snapshots) {
@@ -353,7 +360,7 @@ export class Core {
   async keep() {
     this.disappearing.rest();
     this.streams.clear();
-    await Promise.all([this.cache?.rest(), this.names.keep(), this.files?.settled()]);
+    await Promise.all([this.cache?.rest(), this.names.keep(), this.clock.keep(), this.files?.settled()]);
     await Promise.all(this.stores.map((store) => store.settled()));
   }
 
@@ -461,6 +468,7 @@ export class Core {
 
   /** Returns why it is not for us, where it is not. */
   #welcome(/** @type {import("../protocol.js").Welcome} */ welcome) {
+    this.clock.welcomed(welcome);
     // A visitor has no account, and so nothing to sync.
     if (this.rooms?.isVisitor) return null;
     if (welcome.user.user_id !== this.userId) return "wrong_user";
@@ -471,7 +479,10 @@ export class Core {
     this.previews.welcomed();
     this.screen.welcomed();
     this.inbox.welcomed(welcome);
+    this.reading.welcomed();
+    this.disappearing.resume();
     if (this.shown) this.intake.look(this.shown);
+    if (this.shown) void this.members.loadMarks(this.shown);
     this.history.preview(this.list());
     this.presence.begin();
     this.watchPresence();
@@ -495,6 +506,7 @@ export class Core {
       this.cache?.touch(conversation.id);
     }
     this.cache?.synced(0);
+    this.encryption?.reset?.();
   }
 
   #synced() {

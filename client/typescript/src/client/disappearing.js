@@ -1,4 +1,4 @@
-// Runs the timers of disappearing messages by the device's clock, with or without a network.
+// Runs the timers of disappearing messages by the server's clock, with or without a network.
 
 import { timed } from "../model/disappear.js";
 
@@ -7,6 +7,7 @@ import { timed } from "../model/disappear.js";
 /**
  * @typedef {object} DisappearingParts
  * @property {string} me
+ * @property {import("./clock.js").Clock} clock
  * @property {() => Conversation[]} all
  * @property {(conversation: Conversation) => void} updated
  */
@@ -29,7 +30,7 @@ export class Disappearing {
   /** Its events have changed, or how far it is read. */
   consider(/** @type {Conversation} */ conversation) {
     const { log, readNo, summary } = conversation;
-    const reader = { me: this.#parts.me, readNo, nowMs: Date.now() };
+    const reader = { me: this.#parts.me, readNo, nowMs: this.#parts.clock.now() };
     const previewed = summary?.message;
     if (previewed) summary.message = timed(previewed, reader);
     const isChanged = log.change((event) => timed(event, reader)) || previewed !== summary?.message;
@@ -54,6 +55,6 @@ export class Disappearing {
   #wait(/** @type {number} */ dueMs) {
     this.#dueMs = dueMs;
     clearTimeout(this.#timer);
-    if (!this.#isResting) this.#timer = setTimeout(() => this.resume(), Math.min(WAIT_MAX_MS, dueMs - Date.now()));
+    if (!this.#isResting) this.#timer = setTimeout(() => this.resume(), Math.min(WAIT_MAX_MS, dueMs - this.#parts.clock.now()));
   }
 }

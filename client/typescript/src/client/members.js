@@ -11,15 +11,17 @@ const PAGE = 500;
 const PAGES_MAX = 2;
 
 export class Members {
+  #me;
   #connection;
   #changed;
   /** @type {Set<string>} */
   #asking = new Set();
 
   /**
-   * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
+   * @param {{ me: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
    */
-  constructor({ connection, changed }) {
+  constructor({ me, connection, changed }) {
+    this.#me = me;
     this.#connection = connection;
     this.#changed = changed;
   }
@@ -41,6 +43,25 @@ export class Members {
       if (asError(error).code !== "not_found") report("conversation:members", error);
     } finally {
       this.#asking.delete(conversation.id);
+      this.#changed();
+    }
+  }
+
+  /** Fetches the marks again if a member has yet to read the user's last message. Receipts are pushed only for the newest events. */
+  async loadMarks(/** @type {Conversation} */ conversation) {
+    const { id, kind, log, members } = conversation;
+    const ownSeq = log.events.findLast((it) => it.kind === "message" && it.sender_id === this.#me)?.seq ?? 0;
+    const isBehind = (/** @type {Member} */ it) => it.user_id !== this.#me && it.joined_seq <= ownSeq && it.read_seq < ownSeq;
+    if (kind !== "group" || !conversation.isMember || ![...(members?.values() ?? [])].some(isBehind)) return;
+    if (this.#asking.has(id) || !this.#connection.isOnline) return;
+    this.#asking.add(id);
+    try {
+      const page = await this.#pages({ conversation_id: id });
+      if (conversation.members === members) conversation.applyMarks(page.members);
+    } catch (error) {
+      if (asError(error).code !== "not_found") report("conversation:members", error);
+    } finally {
+      this.#asking.delete(id);
       this.#changed();
     }
   }

@@ -58,6 +58,9 @@ import { globalWebSocket } from "../environment.js";
  * @property {(conversation: Conversation) => void} touched its events have changed
  * @property {(conversation: Conversation) => boolean} [mayStream] whether the server may see its text
  * @property {string} [deviceId]
+ * @property {(options: { isSigningOut: boolean }) => Promise<number>} [finishBackup] resolves with the number of keys that the
+ *   backup still lacks
+ * @property {() => void} [reset] the server has gone back to an earlier state
  * @property {() => Promise<void>} [wipe] erases its keys and texts
  * @property {(deviceId: string) => void} keysWaiting
  * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
@@ -66,7 +69,7 @@ import { globalWebSocket } from "../environment.js";
  * @property {(events: Event[]) => Promise<void>} [stored] these events were written to SQLite
  * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
  * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
- * @property {(event: Event) => boolean} [lacksKey]
+ * @property {(event: Event) => boolean} [lacksKey] whether this device cannot decrypt a message
  * @property {(event: Event) => boolean} [isUnreadable] whether any member cannot read this message of the user's
  * @property {() => void} [upgraded] the cluster's level has risen
  * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has

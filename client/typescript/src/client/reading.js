@@ -1,50 +1,157 @@
-// Moves the read mark, but not over messages that the user could not read yet.
+// Moves the read mark. Screens report what they have shown, and `model/reading.js` has the rule.
 
-/** @typedef {import("../model/conversation.js").Conversation} Conversation */
-/** @typedef {import("../protocol.js").Event} Event */
+import { hasTimers, lacksUnread, lastRead, mayHaveTimers } from "../model/reading.js";
 
+/** @import { Conversation } from "../model/conversation.js" */
+/** @import { Visibility } from "../model/reading.js" */
+/** @import { Event } from "../protocol.js" */
+
+/** That of the package `tertulia-web-encryption`. An app with an algorithm of its own decrypts by itself. */
+const ALGORITHM = "tertulia.megolm.v1";
 /** One for decrypting, and one for asking whether there is a backup. */
 const RETRIES = 2;
+/** Unread messages are fetched until the window has so many events. Older ones are judged by those. */
+const UNREAD_REACH = 2_000;
+const PAGE = 200;
 
-/**
- * Marks the shown conversation as read up to `last`.
- * @param {import("./core.js").Core} core
- * @param {Conversation} conversation
- * @param {Event} last
- */
-export function markRead(core, conversation, last, retries = RETRIES) {
-  if (core.shown !== conversation || conversation.isOnlyWatched || last.message_no <= conversation.readNo) return;
-  const { upTo, unknown } = readable(core.encryption, conversation, last);
-  if (unknown.length > 0 && retries > 0)
-    void Promise.allSettled(unknown).then(() => markRead(core, conversation, last, retries - 1));
-  if (!upTo) return;
-  conversation.readUpTo(upTo);
-  core.touched(conversation);
-  core.marker.read(conversation, upTo.seq);
-  core.changed();
-}
+export class Reading {
+  #core;
+  /** @type {WeakMap<Conversation, Set<string>>} the ids of messages that were on screen, and that a mark has not passed yet */
+  #shown = new WeakMap();
+  /** @type {WeakMap<Conversation["log"], number>} the start of the window when the page before it was last requested */
+  #askedBeforeSeq = new WeakMap();
 
-/**
- * The mark stops before messages that wait for the backup. It passes them for a later one that was read, unless that would
- * start their timer. Any other message without a key stops it only if it has such a timer, and only until a later one was read:
- * that key may never come.
- * @param {import("./options.js").EncryptionHook | null | undefined} encryption
- * @param {Conversation} conversation
- * @param {Event} last
- */
-function readable(encryption, { log, readNo }, last) {
-  /** @type {Promise<unknown>[]} */
-  const unknown = [];
-  /** @type {Event | undefined} */
-  let newestRead;
-  let isHeld = false;
-  for (const event of encryption?.awaitsBackup ? log.events : []) {
-    if (event.kind !== "message" || event.silent || event.message_no <= readNo || event.seq > last.seq) continue;
-    const awaits = encryption?.awaitsBackup?.(event);
-    if (typeof awaits === "object") unknown.push(awaits);
-    isHeld = Boolean(awaits || (event.waits_for_reading && encryption?.lacksKey?.(event)));
-    if (!isHeld) newestRead = event;
-    else if (awaits && event.waits_for_reading) break;
+  constructor(/** @type {import("./core.js").Core} */ core) {
+    this.#core = core;
   }
-  return { upTo: isHeld ? newestRead : last, unknown };
+
+  /**
+   * Reports what is on screen of the shown conversation. Call it after each drawing and scrolling, while the user is there.
+   * @param {Event[]} shown the messages whose content is in view
+   * @param {Event | null} [reached] the last event in view or above it, if that is not one of them
+   */
+  see(shown, reached = shown.at(-1)) {
+    const conversation = this.#core.shown;
+    if (!conversation || reached?.conversation_id !== conversation.id) return;
+    const seen = this.#note(conversation, shown, conversation.readSeq);
+    this.#advance(conversation, reached.seq, (message) => seen.has(message.id));
+  }
+
+  /** For a program without a screen, which has seen what it holds. */
+  seeHeld(/** @type {Conversation} */ conversation, /** @type {Event} */ last) {
+    const { firstSeq } = conversation.log;
+    this.#advance(conversation, last.seq, ({ seq }) => seq >= firstSeq && seq <= last.seq);
+  }
+
+  /**
+   * The same rule for a thread. Returns the reply up to which it is read.
+   * @param {Conversation} conversation
+   * @param {{ replies: Event[], readSeq: number, hasOlder: boolean }} thread the replies that are held, and its mark
+   * @param {Event[]} shown
+   * @param {Event} reached
+   */
+  seeThread(conversation, { replies, readSeq, hasOlder }, shown, reached) {
+    const seen = this.#note(conversation, shown, Math.min(readSeq, conversation.readSeq));
+    const hasHole = hasOlder && (replies[0]?.seq ?? 0) > readSeq && replies.length < UNREAD_REACH;
+    if (hasHole && this.#mustHold(conversation, readSeq)) return undefined;
+    const unread = replies.filter(({ seq }) => seq > readSeq);
+    return lastRead(unread, reached.seq, (it) => this.#visibilityOf(conversation, it, seen.has(it.id)));
+  }
+
+  /** Marks everything as read because the user asks for it: also what they have not seen, or cannot read. It works offline. */
+  markAll(/** @type {Conversation} */ conversation) {
+    const { log, newestNo, unread } = conversation;
+    if (unread > 0 && !conversation.isOnlyWatched)
+      this.#move(conversation, { seq: log.knownSeq, message_no: newestNo });
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Event[]} shown
+   * @param {number} readSeq
+   */
+  #note(conversation, shown, readSeq) {
+    const seen = this.#shown.get(conversation) ?? new Set();
+    this.#shown.set(conversation, seen);
+    for (const message of shown)
+      if (message.seq > readSeq && this.#visibilityOf(conversation, message, true) === "shown") seen.add(message.id);
+    return seen;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {number} reachedSeq
+   * @param {(message: Event) => boolean} wasShown
+   */
+  #advance(conversation, reachedSeq, wasShown, retries = RETRIES) {
+    const { log, readNo, readSeq, kept } = conversation;
+    if (this.#core.shown !== conversation || conversation.isOnlyWatched || conversation.unread === 0) return;
+    const again = (left = retries) =>
+      conversation.log === log && this.#advance(conversation, reachedSeq, wasShown, left);
+    if (lacksUnread(conversation, this.#core.userId) && this.#mustHold(conversation, readSeq)) {
+      if (log.events.length < UNREAD_REACH) return void this.#fetchOlder(conversation, again);
+      if (hasTimers(conversation)) return;
+    }
+    /** @type {Promise<unknown>[]} */
+    const pending = [];
+    const isReadInThread = (/** @type {Event} */ { thread_seq, seq }) =>
+      kept.threads_read.some((it) => it.thread_seq === thread_seq && it.read_seq >= seq);
+    const last = lastRead(log.after(readSeq), reachedSeq, (message) =>
+      isReadInThread(message) ? "shown" : this.#visibilityOf(conversation, message, wasShown(message), pending),
+    );
+    if (last && last.message_no > readNo) this.#move(conversation, last);
+    if (pending.length === 0 || retries === 0) return;
+    // The rule has stopped at the first of them, and the others are decrypted in the same go.
+    for (const it of log.after(conversation.readSeq))
+      if (it.seq <= reachedSeq) this.#visibilityOf(conversation, it, false, pending);
+    void Promise.allSettled(pending).then(() => again(retries - 1));
+  }
+
+  /** Whether the mark may pass messages after this event only once they are held. */
+  #mustHold(/** @type {Conversation} */ conversation, /** @type {number} */ afterSeq) {
+    return mayHaveTimers(conversation, afterSeq) || this.#core.plaintext.isEncrypted(conversation.id);
+  }
+
+  /** A request that fails is not repeated until the window or the connection has changed. */
+  async #fetchOlder(/** @type {Conversation} */ conversation, /** @type {() => unknown} */ fetched) {
+    const { log, loadingOlder } = conversation;
+    const { firstSeq } = log;
+    if (!loadingOlder && this.#askedBeforeSeq.get(log) === firstSeq) return;
+    this.#askedBeforeSeq.set(log, firstSeq);
+    await this.#core.history.loadOlder(conversation, PAGE);
+    if (log.firstSeq < firstSeq || !conversation.hasOlder) fetched();
+  }
+
+  welcomed() {
+    this.#askedBeforeSeq = new WeakMap();
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Event} message
+   * @param {boolean} wasShown
+   * @param {Promise<unknown>[]} [pending] gets a promise if the result may change soon
+   * @returns {Visibility}
+   */
+  #visibilityOf({ isGroup }, message, wasShown, pending) {
+    const { blocks, encryption, userId } = this.#core;
+    const { sender_id: sender } = message;
+    if (message.kind !== "message" || message.deleted_at_ms !== undefined) return "nothing";
+    if (sender === userId || (isGroup && blocks.has(sender))) return "nothing";
+    if (!encryption && message.algorithm === ALGORITHM) return "locked";
+    const awaits = encryption?.awaitsBackup?.(message);
+    if (typeof awaits === "object") pending?.push(awaits);
+    if (awaits) return "locked";
+    if (encryption?.lacksKey?.(message)) return "unreadable";
+    return wasShown ? "shown" : "unshown";
+  }
+
+  #move(/** @type {Conversation} */ conversation, /** @type {Pick<Event, "seq" | "message_no">} */ last) {
+    const [core, seen] = [this.#core, this.#shown.get(conversation)];
+    for (const { id, seq } of conversation.log.after(conversation.readSeq)) if (seq <= last.seq) seen?.delete(id);
+    conversation.readUpTo(last);
+    core.touched(conversation);
+    core.marker.read(conversation, last.seq);
+    core.changed();
+  }
 }

@@ -62,9 +62,25 @@ export async function wipe(core, encryption = core.encryption) {
     throw new StorageError("wipe", errors[0] ?? "not finished");
 }
 
-/** Signs out over REST, which also works in the background, and then wipes. */
+/**
+ * Resolves with the work's result, or with `fallback` if it fails or takes longer.
+ * @template T
+ * @param {number} timeoutMs
+ * @param {Promise<T>} work
+ * @param {T} fallback
+ */
+async function within(timeoutMs, work, fallback) {
+  let cancel = () => {};
+  /** @type {Promise<T>} */
+  const late = new Promise((resolve) => (cancel = deadline(timeoutMs, () => resolve(fallback))));
+  return Promise.race([work.catch(() => fallback), late]).finally(cancel);
+}
+
+/** Finishes the key backup, signs out over REST, which also works in the background, and then wipes. */
 export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number} */ timeoutMs) {
   await begin(core);
+  const backingUp = core.encryption?.finishBackup?.({ isSigningOut: true });
+  const isBackupUnfinished = backingUp !== undefined && (await within(timeoutMs, backingUp, 1)) > 0;
   const abort = abortController();
   const signal = /** @type {import("./rest.js").Cancellation | undefined} */ (abort?.signal);
   const remove = (/** @type {string} */ path, /** @type {string | null | undefined} */ id) =>
@@ -83,12 +99,8 @@ export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number
     await core.rest.request("POST", "/v1/session/sign_out", { scope: "this" }, signal);
     return removed.every(Boolean);
   };
-  let cancel = () => {};
-  /** @type {Promise<boolean>} */
-  const late = new Promise((resolve) => (cancel = deadline(timeoutMs, () => resolve(false))));
-  const serverKnows = await Promise.race([signOut().catch(() => false), late]);
-  cancel();
+  const serverKnows = await within(timeoutMs, signOut(), false);
   abort?.abort();
   await wipe(core);
-  return { serverKnows };
+  return { serverKnows, ...(isBackupUnfinished && { isBackupUnfinished }) };
 }

@@ -171,7 +171,7 @@ export class FileCache {
     const held = log.find(message.id);
     if (message.seq <= goneSeq || log.contradicts(message.seq, message.id)) return true;
     if (held ? !hasKey(held, key) : message.seq < Math.max(beginsAtSeq, joinedSeq)) return true;
-    return timed(held ?? message, { me, readNo, readSeq, nowMs: Date.now() }).deleted_at_ms !== undefined;
+    return timed(held ?? message, { me, readNo, readSeq, nowMs: this.#core.clock.now() }).deleted_at_ms !== undefined;
   }
 
   /** Drops the files of messages that were deleted, edited, cleared or have disappeared. */
@@ -189,14 +189,14 @@ export class FileCache {
         this.drop(entry);
       } else if (message.timer) {
         const { readNo, readSeq } = conversation;
-        entry.message = timed(message, { me, readNo, readSeq, nowMs: Date.now() });
+        entry.message = timed(message, { me, readNo, readSeq, nowMs: this.#core.clock.now() });
         if (entry.message !== message) this.#save();
         dueMs = Math.min(dueMs, entry.message.disappears_at_ms ?? 0);
       }
     }
     this.#checkedSeqs = new Map([...changes].map(([id, it]) => [id, it.lastSeq]));
     if (dueMs === Infinity || connection.isStopped) this.#timers.clearAll();
-    else this.#timers.set("due", Math.min(WAIT_MAX_MS, dueMs - Date.now()), () => this.review());
+    else this.#timers.set("due", Math.min(WAIT_MAX_MS, dueMs - this.#core.clock.now()), () => this.review());
   }
 
   #trim() {

@@ -430,11 +430,20 @@ export class Conversation {
       if (hasMoved) this.isCountStale = this.unread > 0 && !this.#firstUnread;
       return;
     }
-    this.#raiseOthers(receipt.delivered_seq, receipt.read_seq);
-    const member = this.members?.get(receipt.user_id);
+    this.#applyMark(receipt);
+  }
+
+  /** The marks in a list of members. A newcomer's begin at their joining, which says nothing about earlier messages. */
+  applyMarks(/** @type {Member[]} */ members) {
+    for (const it of members) if (it.user_id !== this.#me && it.read_seq > it.joined_seq) this.#applyMark(it);
+  }
+
+  #applyMark(/** @type {Pick<Member, "user_id" | "delivered_seq" | "read_seq">} */ { user_id, delivered_seq, read_seq }) {
+    this.#raiseOthers(delivered_seq, read_seq);
+    const member = this.members?.get(user_id);
     if (!member) return;
-    member.delivered_seq = Math.max(member.delivered_seq, receipt.delivered_seq);
-    member.read_seq = Math.max(member.read_seq, receipt.read_seq);
+    member.delivered_seq = Math.max(member.delivered_seq, delivered_seq);
+    member.read_seq = Math.max(member.read_seq, read_seq);
   }
 
   /** The event after the read mark, if it is held. */
@@ -467,6 +476,7 @@ export class Conversation {
     this.#membersAsOf = asOf;
     this.memberCount ??= members.length;
     this.role = this.members.get(this.#me)?.role ?? this.role;
+    if (this.kind === "group") this.applyMarks(members);
   }
 
   /**

@@ -14,7 +14,13 @@ export class ClientRooms extends Rooms {
    * @param {string | null} userId `null` for a visitor
    */
   constructor(core, userId) {
-    super({ connection: core.connection, userId, random: core.random, isBlocked: (id) => core.blocks.has(id) });
+    super({
+      connection: core.connection,
+      userId,
+      clock: core.clock,
+      random: core.random,
+      isBlocked: (id) => core.blocks.has(id),
+    });
     this.#core = core;
     /** Whether the client has a visitor's token. */
     this.isVisitor = userId === null;

@@ -182,8 +182,8 @@ export class RoomFeed {
 
   /** Removes what has expired, and notifies the listeners. */
   #changed() {
-    const nowMs = Date.now();
-    this.window.change((event) => timed(event, { me: "", readNo: Infinity, nowMs }));
+    const [nowMs, { clock }] = [Date.now(), this.#session];
+    this.window.change((event) => timed(event, { me: "", readNo: Infinity, nowMs: clock.now() }));
     for (const [key, stream] of this.streams) if (stream.expiresAtMs <= nowMs) this.streams.delete(key);
     if (this.#renewsAtMs <= nowMs) {
       this.#pageAtMs = nowMs;
@@ -191,7 +191,7 @@ export class RoomFeed {
     }
     const nextMs = Math.min(
       this.#renewsAtMs,
-      ...[...this.window.messages, ...this.window.pinned].flatMap((it) => it.disappears_at_ms ?? []),
+      ...[...this.window.messages, ...this.window.pinned].map((it) => clock.onDevice(it.disappears_at_ms ?? Infinity)),
       ...[...this.streams.values()].map((it) => it.expiresAtMs),
     );
     if (this.#timer !== undefined) clearTimeout(this.#timer);

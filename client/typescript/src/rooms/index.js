@@ -1,5 +1,6 @@
 // `tertulia-client/rooms`: watches conversations without joining them, as a user or as a visitor. Nothing is stored.
 
+import { Clock } from "../client/clock.js";
 import { Connection } from "../client/connection.js";
 import { webSocketOf } from "../client/options.js";
 import { endpointOf, fillRandom } from "../environment.js";
@@ -30,6 +31,7 @@ export const asVisitor = () => ({
  * @returns {Room}
  */
 export function visit(conversationId, options) {
+  const clock = new Clock("", null);
   /** @type {Connection} */
   const connection = new Connection({
     url: endpointOf(options.url),
@@ -37,12 +39,12 @@ export function visit(conversationId, options) {
     fetch: options.fetch,
     token: async (refused) => options.token(refused),
     hello: (token) => ({ token, client: { platform: options.platform, version: options.version } }),
-    welcome: () => null,
+    welcome: (welcome) => (clock.welcomed(welcome), null),
     push: (type, data) => all.apply(type, data),
     state: () => all.connectionChanged(),
     stopped: (code) => all.end(code),
   });
-  const all = new Rooms({ connection, userId: null, random: fillRandom });
+  const all = new Rooms({ connection, userId: null, clock, random: fillRandom });
   const room = all.watch(conversationId);
   room.on("ended", () => connection.stop());
   connection.start();

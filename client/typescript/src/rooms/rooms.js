@@ -9,6 +9,7 @@ import { Room } from "./room.js";
  * @typedef {object} RoomSession
  * @property {import("../client/connection.js").Connection} connection
  * @property {string | null} userId `null` for a visitor
+ * @property {import("../client/clock.js").Clock} clock
  * @property {typeof import("../environment.js").fillRandom} random
  * @property {(userId: string) => boolean} [isBlocked]
  */

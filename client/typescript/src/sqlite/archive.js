@@ -105,7 +105,13 @@ export class Archive {
       failed(error);
     });
     const isIndexed = (await core.encryption?.index?.()) ?? true;
-    const { hits, ...rest } = await search(database, writer.user, text, options, this.texts.hasTable);
+    const { hits, ...rest } = await search(
+      database,
+      writer.user,
+      text,
+      { ...options, nowMs: this.#parts.core.clock.now() },
+      this.texts.hasTable,
+    );
     const incomplete = behind.size > 0 || !isIndexed;
     return { ...rest, hits: hits.filter((hit) => !behind.has(hit.conversation_id)), incomplete };
   }

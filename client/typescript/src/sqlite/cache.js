@@ -138,7 +138,7 @@ export class SqliteCache {
       const rev = this.#rev;
       await writer.write();
       if (!this.#wasReset && !writer.isClosed) await this.#keepRev(rev);
-      waitMs = (await this.#expire()) - Date.now();
+      waitMs = (await this.#expire()) - core.clock.now();
       for (const [id, state] of await evict(database, writer.user, maxBytes)) writer.states.set(id, state);
       void this.#catchUp.run();
     } catch (error) {
@@ -162,7 +162,7 @@ export class SqliteCache {
     const soonest = `SELECT l.id, e.seq, e.due_ms FROM tertulia_event e CROSS JOIN tertulia_log l ON l.log = e.log
       WHERE e.user = ? AND e.due_ms <= ? ORDER BY e.due_ms LIMIT ${DUE_AT_ONCE}`;
     for (;;) {
-      const nowMs = Date.now();
+      const nowMs = this.#parts.core.clock.now();
       const rows = await database.use((sql) => sql.all(soonest, user, nowMs + RETRY_MS));
       const due = rows.filter((row) => row.due_ms <= nowMs && this.#writer.states.has(row.id));
       let hasProgressed = false;

@@ -22,7 +22,7 @@ const placeOf = (/** @type {any} */ row) => [row.at_ms, row.seq, row.log];
  * @param {import("./database.js").Database} database
  * @param {number} user
  * @param {string} text
- * @param {SearchOptions} options
+ * @param {SearchOptions & { nowMs: number }} options
  * @param {boolean} [hasDecrypted] whether there is a table of decrypted texts
  * @returns {Promise<{ hits: import("../client/search.js").FoundMessage[], next?: string }>}
  */
@@ -30,7 +30,7 @@ export async function search(
   database,
   user,
   text,
-  { conversation, limit = HITS, cursor, onlyEncrypted },
+  { conversation, limit = HITS, cursor, onlyEncrypted, nowMs },
   hasDecrypted,
 ) {
   const terms = termsOf(text);
@@ -46,7 +46,7 @@ export async function search(
   const matching = `SELECT ${columns} ${BEFORE} AND (at_ms, seq, log) >= (?, ?, ?)
     ${conversation ? "AND log = (SELECT l.log FROM tertulia_log l WHERE l.user = ? AND l.id = ?)" : ""}
     ${`AND instr(${words}, ?) `.repeat(terms.length)} AND (due_ms IS NULL OR due_ms > ?) ${ORDER} LIMIT ?`;
-  const wanted = [...(conversation ? [user, conversation.id] : []), ...terms, Date.now()];
+  const wanted = [...(conversation ? [user, conversation.id] : []), ...terms, nowMs];
   /** @type {any[]} */
   const rows = [];
   while (from[0] > -EDGE && rows.length <= count) {

@@ -106,7 +106,7 @@ export class Writer {
 
   /** The user's read position and the time, from which the timers of disappearing messages start. */
   readerOf(/** @type {Conversation} */ { readNo, readSeq }) {
-    return { me: this.#core.userId, readNo, readSeq, nowMs: Date.now() };
+    return { me: this.#core.userId, readNo, readSeq, nowMs: this.#core.clock.now() };
   }
 
   /**

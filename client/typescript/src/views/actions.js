@@ -206,7 +206,10 @@ export function conversationActions(client, conversation) {
     conversation;
   /** @type {{ unfollow?: boolean }} */
   const ofRoom = follows && client.rooms ? { unfollow: true } : {};
+  /** @type {{ markRead?: boolean }} */
+  const ofUnread = conversation.unreadVisible > 0 || conversation.kept.marked_unread ? { markRead: true } : {};
   return {
+    ...ofUnread,
     markUnread: conversation.unreadVisible === 0,
     clear: exists && client.features.hasAppRules && log.knownSeq > conversation.goneSeq,
     leave: isGroup && isActive && !isInAudience,
@@ -215,6 +218,16 @@ export function conversationActions(client, conversation) {
     report: !isNotes && !client.rooms?.isVisitor,
     ...ofRoom,
   };
+}
+
+/**
+ * The menu's "Mark as read". It also passes messages that the user has not seen, and starts their timers.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export async function markAsRead(client, conversation) {
+  client.reading.markAll(conversation);
+  if (conversation.kept.marked_unread) await client.keep(conversation, { marked_unread: false });
 }
 
 const ROLES = /** @type {const} */ ([

@@ -45,8 +45,8 @@ export function threadView(client, id, thread) {
       return { events: [...oldest.messages.filter((event) => event.id === thread), ...messages], nextSeq };
     },
   });
-  const { readSeq, markRead } = new ThreadMarks(client, id, () => view.getSnapshot().items);
-  return { ...view, readSeq, markRead };
+  const { readSeq, markRead, see } = new ThreadMarks(client, id, view.getSnapshot);
+  return { ...view, readSeq, markRead, see };
 }
 
 /**
@@ -125,7 +125,8 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     if (!conversation) return { ...NO_MESSAGES, isLoading: !client.isSynced && !client.stoppedBy };
     const timeline = client.excerpt(conversation, fetched.events(belongs), { thread, dayOf: localDayOf });
     if (thread) timeline.push(...client.streams.in(conversation, thread));
-    for (const it of timeline) if (it.type === "message") expireAt(it.event?.disappears_at_ms ?? Infinity);
+    for (const it of timeline)
+      if (it.type === "message") expireAt(client.clock.onDevice(it.event?.disappears_at_ms ?? Infinity));
     const items = watched.mark(rowsOf(timeline, client, conversation, expireAt), client, conversation);
     if (isInWindow(conversation)) return { ...NO_MESSAGES, items };
     const { page, loading, error } = fetched;

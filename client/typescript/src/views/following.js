@@ -32,16 +32,50 @@ export function eventsOfRow(/** @type {Row | import("../index.js").MessageItem} 
 export const showsMessage = (/** @type {Row} */ row, /** @type {string} */ messageId) =>
   row.type === "message" && eventsOfRow(row).some(({ id }) => id === messageId);
 
+/** Whether a row has content that the user can read, or is about to. */
+const isReadable = (/** @type {Row} */ row) =>
+  row.type !== "message" || (row.decryptState !== "key_missing" && row.decryptState !== "failed");
+
+/** The messages whose content these rows show. */
+export const eventsShownBy = (/** @type {Row[]} */ rows) =>
+  rows.flatMap((row) =>
+    row.type === "message" && row.decryptState !== "waiting" && isReadable(row) ? eventsOfRow(row) : [],
+  );
+
 /**
  * A user who is watching, and has seen all before, follows however many messages arrive. Otherwise the list stops at the first
- * unread one: when it opens, and after the user or the connection was away. It never goes back to one that `wasWatched`.
+ * unread one: when it opens, after the user or the connection was away, and where that message has a timer. It never goes back to
+ * one that `wasWatched`.
  */
 export class Following {
   #client;
   #isLive = false;
+  /** The list has come down to this event. */
+  #passedSeq = 0;
+  #unreadableCount = 0;
 
   constructor(/** @type {Client} */ client) {
     this.#client = client;
+  }
+
+  /** Notes the rows in view. The read mark may stay behind them, and the list must not return to it. */
+  passed(/** @type {Row[]} */ rows) {
+    this.#passedSeq = Math.max(this.#passedSeq, ...rows.filter(isReadable).map((row) => eventOfRow(row)?.seq ?? 0));
+  }
+
+  /**
+   * The first unread row that the user can read and has not passed. When keys arrive, it begins again at the mark.
+   * @param {Row[]} rows
+   * @param {number} readSeq
+   */
+  firstUnread(rows, readSeq) {
+    const unread = rows.filter(
+      (row) => (eventOfRow(row)?.seq ?? 0) > readSeq && !(row.type === "message" && (row.wasWatched || row.mine)),
+    );
+    const readable = unread.filter(isReadable);
+    if (unread.length - readable.length < this.#unreadableCount) this.#passedSeq = 0;
+    this.#unreadableCount = unread.length - readable.length;
+    return readable.find((row) => (eventOfRow(row)?.seq ?? 0) > this.#passedSeq);
   }
 
   /**
@@ -52,6 +86,7 @@ export class Following {
   stopAt(firstUnread, { isWatched, hasUnread = Boolean(firstUnread) }) {
     const { state, isCaughtUp } = this.#client;
     this.#isLive = isWatched && state === "online" && (this.#isLive || (isCaughtUp && !hasUnread));
-    return this.#isLive || (firstUnread?.type === "message" && firstUnread.wasWatched) ? undefined : firstUnread;
+    if (!firstUnread || (firstUnread.type === "message" && firstUnread.wasWatched)) return undefined;
+    return this.#isLive && !eventOfRow(firstUnread)?.timer ? undefined : firstUnread;
   }
 }

@@ -19,6 +19,7 @@ import { select } from "./view.js";
  *   hasBackup(): Promise<boolean>,
  *   hasRecoveryKey(): Promise<boolean>,
  *   notInBackup(): Promise<number | null>,
+ *   finishBackup?(): Promise<number>,
  *   createBackup(): Promise<string>,
  *   restoreBackup(recoveryKey: string): Promise<unknown>,
  *   replaceSuppliedSecret(): Promise<boolean>,
@@ -30,6 +31,7 @@ import { select } from "./view.js";
 /**
  * @typedef {object} Keys
  * @property {RecoveryState} recovery
+ * @property {boolean} [isBackupUnfinished] this device has keys that the backup lacks. `finishBackup` finds that out
  * @property {{ code: string } | null} refusal why this device cannot encrypt, such as `limit_reached`
  * @property {{ hint: "offerKey" | "offerRestore", button: "setUp" | "restore" } | null} offer for above an encrypted chat. Its
  *   button opens the recovery dialog
@@ -123,6 +125,14 @@ function newKeysView(client, encryption) {
     return recovery;
   }
 
+  /** For the dialog of a sign-out. */
+  async function finishBackup() {
+    const check = async () => set({ isBackupUnfinished: Boolean(await encryption.notInBackup()) });
+    await check();
+    await encryption.finishBackup?.();
+    await check();
+  }
+
   /** The offer does not return on this device. */
   function dismiss() {
     if (!keys.offer) return;
@@ -180,5 +190,5 @@ function newKeysView(client, encryption) {
     return (await reload().catch(() => keys.recovery)) !== "none";
   }
 
-  return { ...view, reload, dismiss, run, otherDevices, removeDevice };
+  return { ...view, reload, finishBackup, dismiss, run, otherDevices, removeDevice };
 }

@@ -3,7 +3,7 @@
 import { IDLE_EVENTS_MAX } from "../client/client.js";
 import { CommandError } from "../errors.js";
 import { isCounted } from "../model/summary.js";
-import { ROWS_MAX, eventsOfRow, showsMessage } from "./following.js";
+import { ROWS_MAX, eventOfRow, eventsOfRow, eventsShownBy, showsMessage } from "./following.js";
 import { quotesOf } from "./quotes.js";
 import { foldLines, foldThreads, foldUnreadable, loadMissing, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
@@ -130,7 +130,19 @@ export function messagesView(
     view.refresh();
   }
 
-  return { ...view, loadOlder, locate, reach, trim };
+  /**
+   * Reports the rows in view, which moves the read mark. Call it after each drawing and scrolling, while the user is there.
+   * @param {import("./rows.js").Row[]} rows
+   * @param {{ isAtEnd?: boolean }} [position] at the end, events without a row count too
+   */
+  function see(rows, { isAtEnd = false } = {}) {
+    const { shown } = client;
+    if (shown?.id !== id) return;
+    const reached = isAtEnd ? shown.log.last : rows.map(eventOfRow).findLast((it) => it && shown.log.find(it.id));
+    if (reached) client.reading.see(eventsShownBy(rows), reached);
+  }
+
+  return { ...view, loadOlder, locate, reach, trim, see };
 }
 
 const countOf = (/** @type {import("./rows.js").Row[]} */ rows) =>

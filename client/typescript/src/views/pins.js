@@ -54,7 +54,7 @@ function pinsOf(client, conversation, expireAt) {
   return pins.reverse().filter((pin) => {
     const event = quotes.find(pin.id);
     const isGone = event ? event.deleted_at_ms !== undefined : !fetches || quotes.isUnreadable(pin.id);
-    if (!isGone) expireAt?.(event?.disappears_at_ms ?? Infinity);
+    if (!isGone) expireAt?.(client.clock.onDevice(event?.disappears_at_ms ?? Infinity));
     return !isGone && pin.seq >= joinedSeq && !isDeleted(client, conversation, pin);
   });
 }

@@ -55,7 +55,12 @@ class Quotes {
       if (event.message_id === id) entry.event = revise(entry.event, event, this.#client.userId);
     }
     entry.asOf = Math.max(entry.asOf, this.#log.lastSeq);
-    return (entry.event = timed(entry.event, { me: this.#client.userId, readNo, readSeq, nowMs: Date.now() }));
+    return (entry.event = timed(entry.event, {
+      me: this.#client.userId,
+      readNo,
+      readSeq,
+      nowMs: this.#client.clock.now(),
+    }));
   }
 
   /** Whether the server has answered that the user cannot read it. */

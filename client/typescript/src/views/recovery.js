@@ -100,9 +100,11 @@ function afterRemoval(recovery) {
 /**
  * What a user must know before signing out.
  * @param {RecoveryState} recovery
+ * @param {{ isBackupUnfinished?: boolean }} [keys]
  * @returns {RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null}
  */
-export function signOutAdvice(recovery) {
+export function signOutAdvice(recovery, { isBackupUnfinished } = {}) {
+  if (isBackupUnfinished) return { hint: "signOutAwaited" };
   if (recovery === "none") return { hint: "signOutHint", button: { text: "createKey", step: "start" } };
   if (recovery === "locked") return { hint: "signOutLocked", button: { text: "enterRecoveryKey", step: "start" } };
   if (recovery === "used") return { hint: "signOutKey", button: { text: "lostKey", step: "lost" } };

@@ -55,7 +55,7 @@ export function rowsOf(items, client, conversation, expireAt) {
   function quoting(/** @type {string} */ id) {
     const event = above.get(id)?.event ?? quotes.find(id);
     if (!event) return { quoted: null };
-    if (!above.has(id)) expireAt(event.disappears_at_ms ?? Infinity);
+    if (!above.has(id)) expireAt(client.clock.onDevice(event.disappears_at_ms ?? Infinity));
     const item = above.get(id) ?? messageOf(client, conversation, id);
     return { quote: { id, event, seq: event.seq }, quoted: withBlock(quotedOf(item, event), client, conversation) };
   }

@@ -1,7 +1,7 @@
 // What counts as read in a thread.
 
 import { isReading } from "../model/conversation.js";
-import { eventsOfRow } from "./following.js";
+import { eventOfRow, eventsOfRow, eventsShownBy } from "./following.js";
 
 /** @import { Client, Conversation, Event } from "../index.js" */
 /** @import { Row } from "./rows.js" */
@@ -9,19 +9,19 @@ import { eventsOfRow } from "./following.js";
 export class ThreadMarks {
   #client;
   #id;
-  #rows;
+  #messages;
   /** The server keeps only the newest marks, so that of an old thread may never show in `kept`. */
   #markedSeq = 0;
 
   /**
    * @param {Client} client
    * @param {string} id of the conversation
-   * @param {() => Row[]} rows of the thread
+   * @param {() => { items: Row[], hasOlder: boolean }} messages of the thread
    */
-  constructor(client, id, rows) {
+  constructor(client, id, messages) {
     this.#client = client;
     this.#id = id;
-    this.#rows = rows;
+    this.#messages = messages;
   }
 
   /** The replies up to this one are read. The user's own reply counts too, unless it keeps earlier messages unread. */
@@ -33,22 +33,41 @@ export class ThreadMarks {
     return Math.max(this.#markedSeq, mark?.read_seq ?? 0, own?.seq ?? 0);
   };
 
-  /** Marks the thread as read, up to this message or to its end. The conversation's own mark follows, as far as all before is seen. */
+  /** Marks the thread as read, up to this message or to its end. All of its rows until there count as seen. */
   markRead = (/** @type {Event | undefined} */ upTo = this.#events.at(-1)) => {
-    const [client, conversation] = [this.#client, this.#client.conversation(this.#id)];
-    if (!upTo || !conversation || client.isInBackground) return;
-    if (upTo.thread && upTo.seq > this.readSeq()) {
-      this.#markedSeq = upTo.seq;
-      void client.threads.markRead(conversation, upTo);
-    }
-    const shown = new Set(this.#events.filter((it) => it.seq <= upTo.seq).map((it) => it.id));
-    const last = client.shown === conversation && lastSeen(conversation, client.userId, shown);
-    if (last) client.markRead(last);
+    if (upTo)
+      this.#advance(
+        eventsShownBy(this.#messages().items).filter((it) => it.seq <= upTo.seq),
+        upTo,
+      );
   };
 
+  /** Reports the rows in view. */
+  see = (/** @type {Row[]} */ rows) => {
+    const reached = rows.map(eventOfRow).findLast(Boolean);
+    if (reached) this.#advance(eventsShownBy(rows), reached);
+  };
+
+  /** The conversation's own mark follows, as far as all before is seen. */
+  #advance(/** @type {Event[]} */ shown, /** @type {Event} */ reached) {
+    const [client, conversation] = [this.#client, this.#client.conversation(this.#id)];
+    if (!conversation || client.isInBackground) return;
+    const replies = this.#events.filter((it) => it.thread);
+    const thread = { replies, readSeq: this.readSeq(), hasOlder: this.#messages().hasOlder };
+    const reply = client.reading.seeThread(conversation, thread, shown, reached);
+    if (reply) {
+      this.#markedSeq = reply.seq;
+      void client.threads.markRead(conversation, reply);
+    }
+    const read = [...shown.filter((it) => !it.thread), ...replies.filter((it) => it.seq <= this.readSeq())];
+    const last =
+      client.shown === conversation && lastSeen(conversation, client.userId, new Set(read.map((it) => it.id)));
+    if (last) client.reading.see(read, last);
+  }
+
   get #events() {
-    return this.#rows()
-      .flatMap(eventsOfRow)
+    return this.#messages()
+      .items.flatMap(eventsOfRow)
       .sort((a, b) => a.seq - b.seq);
   }
 }

@@ -7,6 +7,7 @@ import { codeOf, refused, unavailable } from "../errors.js";
 import { upload, uploaded } from "../rules/account.js";
 import { lookedAt, needs } from "../rules/devices.js";
 import { beginSessions } from "../rules/olm.js";
+import { noteDelivery } from "../rules/outbound.js";
 import { sent, unsent } from "../rules/queue.js";
 import { collect, receive, strangers } from "../rules/receive.js";
 
@@ -143,12 +144,25 @@ export class Exchange {
       if (messages.length === 0) return false;
       const ids = messages.map(({ id }) => id);
       const results = await this.#server.send(messages).catch(async (error) => {
-        if (codeOf(error) !== "lost") await this.#vault.transact((tx) => sent(tx, ids, []));
+        if (codeOf(error) !== "lost") await this.#sent(ids, []);
         throw error;
       });
-      await this.#vault.transact((tx) => sent(tx, ids, results));
+      await this.#sent(ids, results);
       return true;
     });
+  }
+
+  /**
+   * @param {string[]} ids
+   * @param {{ id: string, status: string }[]} results
+   */
+  async #sent(ids, results) {
+    const hasReaders = await this.#vault.transact(async (tx) => {
+      const deliveries = await sent(tx, ids, results);
+      for (const delivery of deliveries) await noteDelivery(tx, delivery);
+      return deliveries.length > 0;
+    });
+    if (hasReaders) this.#notices.announce({ hasReaders });
   }
 
   async #lookForSenders(/** @type {import("../rules/receive.js").WaitingMessage[]} */ messages) {

@@ -4,7 +4,9 @@ import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile } from "../crypto/files.j
 import { isRecovery } from "../crypto/recovery.js";
 import { refused } from "../errors.js";
 import { noteOwnAddition } from "../rules/additions.js";
+import { notInBackup } from "../rules/backup.js";
 import { PAYLOAD_BYTES, PAYLOAD_DEPTH, detailsOf, isPayload, payloadAfterEdit, withMedia } from "../rules/details.js";
+import { afterServerRestore } from "../rules/server-restore.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
 import { Exchange } from "./exchange.js";
@@ -44,6 +46,8 @@ export class Parts {
   #sealer;
   #texts;
   #storesText;
+  /** The connection has ended, and its token still serves for the backup. */
+  #isSigningOut = false;
   /** @type {Promise<boolean> | null} */
   #indexing = null;
 
@@ -54,7 +58,7 @@ export class Parts {
   constructor(given, { deviceName, fetch = globalThis.fetch, storesText = false, recoverySecret }) {
     const { client, host, notices, vault } = given;
     const failed = (/** @type {unknown} */ error) => notices.failed(error);
-    const token = () => (client.state === "online" ? host.token() : null);
+    const token = () => (client.state === "online" || this.#isSigningOut ? host.token() : null);
     const server = new Server({ url: host.url, token, level: () => host.level?.() ?? 0 }, fetch);
     const exchange = new Exchange({ vault, server, notices, deviceName });
     const done = (/** @type {boolean} */ isKeyMissing) => {
@@ -101,8 +105,8 @@ export class Parts {
     // So that its key is requested and backed up, whether the app shows it or not.
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
     const ended = (/** @type {Outgoing} */ item) => {
-      const isRequired = client.conversation(item.conversationId)?.encryptionPolicy === "required";
-      const isSealed = isRequired || item.data.encrypts || item.uploads?.some((it) => it.sealed);
+      const conversation = client.conversation(item.conversationId);
+      const isSealed = (conversation && given.isEncrypted(conversation)) || item.data.encrypts || item.uploads?.some((it) => it.sealed);
       if (isSealed) this.#sealer.forget(item).catch(failed);
       if (isSealed || ADDITIONS.includes(item.type)) this.chores.wake();
     };
@@ -166,8 +170,8 @@ export class Parts {
   async sending(/** @type {Outgoing} */ item, data = item.data) {
     const { type, conversationId: group, createdAtMs: atMs } = item;
     const conversation = this.shared.client.conversation(group);
-    // It may be older than the setting, and the server would refuse it.
-    if (conversation?.encryptionPolicy === "required" && !data.encrypts && !data.attachments?.length)
+    // It may be older than this device's knowledge that the conversation is encrypted.
+    if (conversation && this.shared.isEncrypted(conversation) && !data.encrypts && !data.attachments?.length)
       data = /** @type {typeof data} */ (this.writing(conversation, type, data));
     if (data.encrypts) return this.#sealer.seal(item, data);
     if (ADDITIONS.includes(type)) {
@@ -205,7 +209,7 @@ export class Parts {
   }
 
   lacksKey(/** @type {Event} */ event) {
-    return event.ciphertext !== undefined && this.shared.readings.peek(event).state === "key_missing";
+    return ["key_missing", "failed"].includes(this.read(event).state);
   }
 
   awaitsBackup(/** @type {Event} */ event) {
@@ -283,6 +287,24 @@ export class Parts {
 
   get deviceId() {
     return this.shared.vault.me.device;
+  }
+
+  /** Uploads what the backup lacks. Resolves with the number of sessions that it still lacks. */
+  async finishBackup({ isSigningOut = false } = {}) {
+    const { notices, vault } = this.shared;
+    if (notices.isRemoved) return 0;
+    this.#isSigningOut ||= isSigningOut;
+    await this.recovery.started;
+    if (await vault.transact(notInBackup)) await this.#backups.fill().catch((error) => notices.failed(error));
+    return (await vault.transact(notInBackup)) ?? 0;
+  }
+
+  /** The server was restored from a backup, and may have lost keys that it had taken. */
+  reset() {
+    this.shared.vault.transact(afterServerRestore).then(
+      () => this.#connected(),
+      (error) => this.shared.notices.failed(error),
+    );
   }
 
   async wipe() {

@@ -8,7 +8,6 @@ import { isSameUser } from "../crypto/bytes.js";
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
 import { offline, refused, unavailable } from "../errors.js";
 import { detailsOf } from "../rules/details.js";
-import { SMALL_MEMBERS_MAX } from "../rules/devices.js";
 import { missingOf } from "../rules/inbound.js";
 import { requestsOf } from "../rules/missing.js";
 import { endSession, seal } from "../rules/outbound.js";
@@ -28,7 +27,7 @@ import { fetchSince, heldSince } from "./unread.js";
 
 /** Attempts in a row during which the members change. After them the message waits. */
 const ROUNDS_MAX = 3;
-/** In a small conversation, the lists of devices are newer than the message, and at most so old. */
+/** In a small conversation, and for members without a device, the lists of devices are newer than the message, and at most so old. */
 const LISTS_AGE_MS = 10_000;
 /** A command whose outcome no tab has seen is encrypted anew after so long. */
 const KEPT_MS = 24 * 60 * 60_000;
@@ -132,7 +131,7 @@ export class Sealer {
   /**
    * @param {Conversation} conversation
    * @param {Draft} draft
-   * @param {number} sinceMs how new the lists of devices must be in a small conversation
+   * @param {number} sinceMs how new those lists of devices must be
    */
   async #sealed(conversation, draft, sinceMs) {
     const { exchange, notices, vault } = this.#parts;
@@ -162,7 +161,7 @@ export class Sealer {
     const { members, readSeq } = recipients;
     // The server's answer to the keys can show that a list of devices is stale.
     for (let rounds = 0; rounds < ROUNDS_MAX; rounds++) {
-      await exchange.prepare(members, members.length <= SMALL_MEMBERS_MAX ? sinceMs : 0);
+      await exchange.prepare(members, sinceMs);
       if (await vault.transact(listsOtherRecovery)) await backups.inUse();
       const outcome = await vault.transact(async (tx) => {
         const meanwhile = await sealedBefore(tx, draft);

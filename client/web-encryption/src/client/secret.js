@@ -5,19 +5,25 @@
 import { SECRET_BYTES, entryKeyOf, readHeader, uncheckedEntryKey } from "../crypto/recovery.js";
 import { codeOf, refused } from "../errors.js";
 import { backupOf } from "../rules/inbound.js";
+import { isWithin } from "../rules/records.js";
 import { formerBackupOf, isRetired } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
 /**
  * Returns the user's secret: 32 random bytes, the same on each device. After a replacement it returns a list, the newest first.
  * With `replace`, it makes a new secret and stores it before it returns.
- * @typedef {(request: { replace: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>} RecoverySecret
+ * With `check`, the device has the secret and only compares it. An app that would have to ask its user can return an empty list.
+ * @typedef {(request: { replace: boolean, check?: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>} RecoverySecret
  */
 
 /** Long enough for a user to confirm a passkey. */
 const TIMEOUT_MS = 60_000;
 const AGAIN_FIRST_MS = 5_000;
 const AGAIN_MOST_MS = 10 * 60_000;
+const CHECK_EVERY_MS = 7 * 24 * 60 * 60_000;
+
+/** When this device last knew that the app's secret opens the backup in use. */
+const checkOf = (/** @type {import("../rules/records.js").Transaction} */ tx) => tx.record("secret-check", { atMs: 0 });
 
 export class SuppliedSecret {
   #parts;
@@ -26,6 +32,8 @@ export class SuppliedSecret {
   #isBusy = false;
   #isStopped = false;
   #attempts = 0;
+  /** The id of a backup with another secret, from which this device has taken the older entries. @type {string | null} */
+  #readBackup = null;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   /** Of the newest question to the app. @type {ReturnType<typeof setTimeout> | undefined} */
@@ -43,13 +51,34 @@ export class SuppliedSecret {
     this.#supply = supply;
   }
 
-  /** Asks the app for the secret if this device has no backup in use. It does not wait: the app may be asking its user. */
+  /**
+   * Asks the app for the secret if this device has no backup in use, and once a week to check it. It does not wait: the app may
+   * be asking its user.
+   */
   async ensure() {
-    if (this.#isBusy || (await this.#parts.vault.transact(backupOf))) return;
+    if (this.#isBusy) return;
+    const { backup, isChecked } = await this.#parts.vault.transact(async (tx) => ({
+      backup: await backupOf(tx),
+      isChecked: isWithin(tx, (await checkOf(tx)).atMs, CHECK_EVERY_MS),
+    }));
+    if (this.#isBusy || (backup && (isChecked || !backup.isSupplied))) return;
     this.#isBusy = true;
-    this.attempt = this.#apply({ replace: false })
+    this.attempt = (backup ? this.#check() : this.#apply({ replace: false }))
       .catch((error) => this.#isStopped || this.#parts.notices.failed(error))
       .then(() => this.#pause());
+  }
+
+  /** If the app has lost the secret and made another, this device's key is the last way to move the backup to that one. */
+  async #check() {
+    const secrets = await this.#secrets({ replace: false, check: true });
+    const inUse = secrets.length > 0 && (await this.#parts.backups.inUse());
+    // A keychain that lags behind has the secret of an earlier backup.
+    if (inUse && !(await entryKeyOf(inUse.header, secrets[0]))) await this.#start(secrets[0], inUse);
+    await this.#noteChecked();
+  }
+
+  #noteChecked() {
+    return this.#parts.vault.transact(async (tx) => void ((await checkOf(tx)).atMs = tx.nowMs));
   }
 
   /** Also after a success, so that a server which keeps losing the backup causes no stream of questions. */
@@ -84,21 +113,26 @@ export class SuppliedSecret {
    * @param {{ replace: boolean }} request with `replace`, the key of the backup in use is enough to replace it
    */
   async #apply(request) {
-    const secrets = [await this.#ask(request.replace)].flat();
-    if (secrets.length === 0 || !secrets.every((it) => it instanceof Uint8Array && it.length === SECRET_BYTES))
-      throw new TypeError(`recoverySecret must return ${SECRET_BYTES} random bytes as a Uint8Array, or a list of such`);
-    const use = () =>
-      this.#use(
-        secrets.map((it) => Uint8Array.from(it)),
-        request,
-      );
+    const secrets = await this.#secrets(request);
+    const use = () => this.#use(secrets, request);
     // Another device was first.
     const isNew = await use().catch((error) => (codeOf(error) === "conflict" ? use() : Promise.reject(error)));
+    await this.#noteChecked();
     this.#parts.done();
     return isNew;
   }
 
-  async #ask(/** @type {boolean} */ replace) {
+  /** @param {Parameters<RecoverySecret>[0]} request */
+  async #secrets(request) {
+    const secrets = [await this.#ask(request)].flat();
+    const isMissing = secrets.length === 0 && !request.check;
+    if (isMissing || !secrets.every((it) => it instanceof Uint8Array && it.length === SECRET_BYTES))
+      throw new TypeError(`recoverySecret must return ${SECRET_BYTES} random bytes as a Uint8Array, or a list of such`);
+    return secrets.map((it) => Uint8Array.from(it));
+  }
+
+  /** @param {Parameters<RecoverySecret>[0]} request */
+  async #ask(request) {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
     /** @type {Promise<never>} */
@@ -107,7 +141,7 @@ export class SuppliedSecret {
       timer = this.#timeout = setTimeout(fail, TIMEOUT_MS);
     });
     try {
-      return await Promise.race([this.#supply({ replace }), late]);
+      return await Promise.race([this.#supply(request), late]);
     } finally {
       clearTimeout(timer);
     }
@@ -134,10 +168,24 @@ export class SuppliedSecret {
     }
     for (const secret of previous) entryKey ??= await keyOf(secret);
     entryKey ??= replace ? (inUse?.entryKey ?? null) : null;
-    if (!entryKey) throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
+    if (!entryKey) {
+      if (!inUse) await this.#readOlderEntries(header, current);
+      throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
+    }
     await this.#start(current, { body, entryKey });
     if (!inUse) await recovery.restore(current);
     return true;
+  }
+
+  /**
+   * A recovery key has replaced the secret, which still opens what was backed up before.
+   * @param {import("../crypto/recovery.js").Header} header
+   * @param {Bytes} secret
+   */
+  async #readOlderEntries(header, secret) {
+    const entryKey = this.#readBackup === header.salt ? null : await entryKeyOf(header, secret);
+    if (entryKey) await this.#parts.backups.restore(header, entryKey);
+    this.#readBackup = header.salt;
   }
 
   /**

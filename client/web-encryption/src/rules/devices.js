@@ -34,13 +34,14 @@ const NEVER_LISTED_MAX = 256;
  * What must be fetched before encrypting for all devices of these users: lists of devices first, then keys.
  * @param {Transaction} tx
  * @param {string[]} users
- * @param {number} [sinceMs] lists from before then are stale
+ * @param {number} [sinceMs] lists from before then are stale: in a large conversation only those without a device
  * @returns {Promise<{ users: string[], keys: Address[] }>}
  */
 export async function needs(tx, users, sinceMs = 0) {
   const contacts = await Promise.all(users.map((user) => contactOf(tx, user)));
+  const mustBeNew = (/** @type {Contact} */ it) => users.length <= SMALL_MEMBERS_MAX || !withRecovery(it).some(isKnown);
   const stale = contacts.filter(
-    (it) => it.isStale || !isWithin(tx, it.lookedAtMs ?? 0, FRESH_MS) || (it.lookedAtMs ?? 0) < sinceMs,
+    (it) => it.isStale || !isWithin(tx, it.lookedAtMs ?? 0, FRESH_MS) || ((it.lookedAtMs ?? 0) < sinceMs && mustBeNew(it)),
   );
   const keys = contacts.flatMap((contact) =>
     withRecovery(contact)

@@ -96,9 +96,9 @@ export async function beginSessions(tx, asked, claimed, progress) {
  * @param {Transaction} tx
  * @param {Address} to
  * @param {Body} body
- * @param {import("./records.js").Statement[]} [statements]
+ * @param {{ statements?: import("./records.js").Statement[], gives?: string }} [details] `gives` is the id of the body's session
  */
-export async function write(tx, to, body, statements = []) {
+export async function write(tx, to, body, { statements = [], gives } = {}) {
   const device = await deviceOf(tx, to);
   const session = device?.sessions[0];
   if (!device || !session || !isKnown(device)) return false;
@@ -122,7 +122,7 @@ export async function write(tx, to, body, statements = []) {
   if (body.type !== "statements") removeWhere(await strangersOf(tx), (it) => it.id === session.id);
   const text = `olm1.${message.kind}.${message.body}`;
   const holdsUp = body.type === "session" ? body.conversation_id : undefined;
-  (await queueOf(tx)).push({ id: newUlid(), to, body: text, attempts: 0, sinceMs: tx.nowMs, waitMs: 0, holdsUp });
+  (await queueOf(tx)).push({ id: newUlid(), to, body: text, attempts: 0, sinceMs: tx.nowMs, waitMs: 0, holdsUp, gives });
   return true;
 }
 

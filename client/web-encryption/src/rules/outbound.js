@@ -14,7 +14,10 @@ import { ALL, noteUnreadable, unreadableIn } from "./unreadable.js";
 
 /** @typedef {import("./records.js").Address} Address */
 /** @typedef {import("./records.js").Transaction} Transaction */
-/** @typedef {{ to: Address, fromIndex: number, isGiven: boolean, answeredAtMs: number }} Share */
+/**
+ * One that `isGiven` is queued or sent. It `isRefused` while the device's queue at the server is full.
+ * @typedef {{ to: Address, fromIndex: number, isGiven: boolean, isRefused?: boolean, answeredAtMs: number }} Share
+ */
 /**
  * @typedef {object} Outbound
  * @property {string} id
@@ -95,11 +98,26 @@ export async function seal(tx, { conversation, tempId, messageId, content, files
  * @param {number} index
  */
 async function noteReaders(tx, { id, shares }, members, index) {
-  const given = new Set(Object.values(shares).flatMap((it) => (it.isGiven ? internalUserId(it.to.user) : [])));
+  const given = new Set(Object.values(shares).flatMap((it) => (it.isGiven && !it.isRefused ? internalUserId(it.to.user) : [])));
   for (const user of members.filter((it) => !isSameUser(it, tx.me.user))) {
     const before = (await unreadableIn(tx, id))?.users[internalUserId(user)]?.before ?? 0;
     await noteUnreadable(tx, id, user, given.has(internalUserId(user)) ? Math.min(before, index) : ALL);
   }
+}
+
+/**
+ * Records what has become of a queued session. A member is shown as unable to read until the server has taken it for a device.
+ * @param {Transaction} tx
+ * @param {import("./queue.js").Delivery} delivery
+ */
+export async function noteDelivery(tx, { to, session: id, outcome }) {
+  const share = (await outboundOf(tx, id))?.shares[nameOf(to)];
+  if (!share) return;
+  const before = share.isRefused && (await unreadableIn(tx, id))?.users[internalUserId(to.user)]?.before;
+  if (outcome === "taken" && before) await noteUnreadable(tx, id, to.user, Math.min(before, share.fromIndex));
+  // The next message gives it again.
+  if (outcome === "dropped") share.isGiven = false;
+  share.isRefused = outcome !== "taken" || undefined;
 }
 
 /**
@@ -152,7 +170,7 @@ export async function give(tx, { id, conversation, shares }) {
     const session_key = await tx.vodozemac.call("exportMegolm", { pickle: own.pickle, index: share.fromIndex });
     const { key: conversation_key } = await pairOf(tx, conversation);
     const body = { conversation_id: conversation, conversation_key, session_key };
-    share.isGiven = await write(tx, share.to, { type: "session", ...body });
+    share.isGiven = await write(tx, share.to, { type: "session", ...body }, { gives: id });
   }
 }
 

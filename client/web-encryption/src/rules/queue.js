@@ -3,6 +3,7 @@
 import { contactOf, isWithin, queueOf, removeWhere } from "./records.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
+/** @typedef {{ to: import("./records.js").Address, session: string, outcome: "taken" | "refused" | "dropped" }} Delivery */
 
 /** Messages in one request, and bytes of them. */
 const SENT_MAX = 100;
@@ -22,7 +23,8 @@ export async function unsent(/** @type {Transaction} */ tx) {
 }
 
 /**
- * Records the server's response. Messages that it did not accept, or did not mention, are retried later.
+ * Records the server's response. Messages that it did not accept, or did not mention, are retried later. Resolves with what has
+ * become of those that give a session.
  * @param {Transaction} tx
  * @param {string[]} ids
  * @param {{ id: string, status: string }[]} results
@@ -30,6 +32,8 @@ export async function unsent(/** @type {Transaction} */ tx) {
 export async function sent(tx, ids, results) {
   const queue = await queueOf(tx);
   const over = new Set();
+  /** @type {Delivery[]} */
+  const deliveries = [];
   for (const message of queue.filter((it) => ids.includes(it.id))) {
     const status = results.find((it) => it.id === message.id)?.status;
     if (status === "not_found") (await contactOf(tx, message.to.user)).isStale = true;
@@ -39,8 +43,12 @@ export async function sent(tx, ids, results) {
     if (status === "limit_reached") delete message.holdsUp;
     if (status === "ok" || status === "not_found" || (message.attempts >= ATTEMPTS_MAX && !message.holdsUp))
       over.add(message);
+    const isRefused = status !== "not_found" && !message.holdsUp;
+    const outcome = status === "ok" ? "taken" : isRefused && (over.has(message) ? "dropped" : "refused");
+    if (message.gives && outcome) deliveries.push({ to: message.to, session: message.gives, outcome });
   }
   removeWhere(queue, (message) => over.has(message));
+  return deliveries;
 }
 
 /**

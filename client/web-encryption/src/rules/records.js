@@ -46,9 +46,9 @@ import { fromCrockford, internalUserId, isSameUser } from "../crypto/bytes.js";
  */
 
 /**
- * New messages of the conversation `holdsUp` wait until the server has taken or refused it.
+ * New messages of the conversation `holdsUp` wait until the server has taken or refused it. `gives` is the id of its session.
  * @typedef {{ id: string, to: Address, body: string, attempts: number, sinceMs: number, waitMs: number,
- *   holdsUp?: string }} Queued
+ *   holdsUp?: string, gives?: string }} Queued
  */
 
 /** Users whose devices changed, and users who are no longer verified. @typedef {{ users: string[], unverified: string[] }} Changes */

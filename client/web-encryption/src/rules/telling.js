@@ -42,7 +42,7 @@ export async function tell(tx, users) {
     for (const device of (await contactOf(tx, user)).devices.filter((it) => it.told < statements.length)) {
       const from = Math.max(0, device.told);
       const letter = oneLetterOf(statements.slice(from));
-      if (!(await write(tx, { user, device: device.id }, { type: "statements" }, letter))) continue;
+      if (!(await write(tx, { user, device: device.id }, { type: "statements" }, { statements: letter }))) continue;
       device.told = from + letter.length;
       isQueued = true;
     }

@@ -85,7 +85,9 @@ function NewKey({ recoveryKey }: { recoveryKey: string }) {
 
 /** In the dialog that confirms a sign-out. */
 export function BeforeSignOut() {
-  const [{ text }, { open }, advice] = [useWords(), useOverlay(), signOutAdvice(useKeys().recovery)];
+  const [{ text }, { open }, { view, ...keys }] = [useWords(), useOverlay(), useKeys()];
+  useEffect(() => void view?.finishBackup().catch(() => {}), [view]);
+  const advice = signOutAdvice(keys.recovery, keys);
   if (!advice) return null;
   const { hint, button } = advice;
   return (

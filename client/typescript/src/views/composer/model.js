@@ -310,7 +310,7 @@ export class ComposerModel {
     if (!conversation || !message.event) return 0;
     const event = conversation.log.find(message.event.id) ?? message.event;
     const isGone = event.deleted_at_ms !== undefined || isDeleted(this.#client, conversation, event);
-    return isGone ? 0 : (event.disappears_at_ms ?? Infinity);
+    return isGone ? 0 : this.#client.clock.onDevice(event.disappears_at_ms ?? Infinity);
   }
 
   async #send(/** @type {ComposerExtras} */ { link, payload, custom }) {

@@ -14,7 +14,7 @@ const { WebSocket } = createRequire(join(CURRENT, "package.json"))("ws");
 const [earlier, url, group, ...logins] = process.argv.slice(2);
 
 async function becomes(expected, read) {
-  for (const endMs = Date.now() + 20_000; read() !== expected && Date.now() < endMs; ) await sleep(20);
+  for (const endMs = Date.now() + 20_000; read() !== expected && Date.now() < endMs;) await sleep(20);
   assert.equal(read(), expected);
 }
 

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import { View } from "react-native";
 import { eventsOfRow } from "tertulia-client/views";
-import { useMessages, useMessagesAround, useUnread, type ConversationInfo, type Row } from "tertulia-react";
+import { useClient, useMessages, useMessagesAround, useUnread, type ConversationInfo, type Row } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
 import { useEncryption } from "../encryption";
@@ -75,14 +75,14 @@ interface Start {
 const lacksKey = (row: Row) => row.type === "message" && row.decryptState === "key_missing";
 
 function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: ChatProps & { chat: ConversationInfo }) {
-  const [t, overlay, unread] = [useTexts(), useOverlay(), useUnread(chat.id)];
+  const [t, client, overlay, unread] = [useTexts(), useClient(), useOverlay(), useUnread(chat.id)];
   const list = useRef<MessageListHandle>(null);
   const [isAtEnd, setAtEnd] = useState<boolean | null>(null);
   const [start, setStart] = useState<Start>({ turn: 0 });
   const { screens: encryption } = useEncryption();
   const messages = useMessages(chat.id, {
     active: focused,
-    markRead: isAtEnd === true,
+    markRead: false,
     threads: onThread ? "folded" : "inline",
     lines: "folded",
     unreadable: encryption?.Unreadable ? "folded" : "each",
@@ -124,6 +124,8 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
   }, [isSeeking, isLoadingOlder, items, loadOlder]);
 
   const toEnd = () => (start.seq ? jump({}) : list.current?.toEnd());
+  // Among unread messages, the user keeps their place.
+  const sent = () => (unread > 0 && isAtEnd !== true ? overlay.toast(t.sentBelowUnread) : toEnd());
   const shared = { chat, onThread, onReveal: reveal };
   return (
     <Screen surface="ground" header={<ChatHeader chat={chat} onBack={onBack} onDetails={onDetails} />}>
@@ -149,11 +151,12 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
             startKey={start.key}
             unread={unread}
             onAtEnd={setAtEnd}
-            onSeen={messages.markRead}
+            onSeen={messages.see}
+            onSkip={() => client.reading.markAll(chat.conversation)}
           />
         </MessageActionsProvider>
       )}
-      <ChatFooter chat={chat} messages={messages} focused={focused} onSend={toEnd} />
+      <ChatFooter chat={chat} messages={messages} focused={focused} onSend={sent} />
     </Screen>
   );
 }

@@ -1,8 +1,6 @@
 import { memo, useCallback, useEffect, useImperativeHandle, useState, type Ref } from "react";
 import { Platform, View } from "react-native";
-import type { Event } from "tertulia-client";
-import { eventOfRow } from "tertulia-client/views";
-import type { PagedMessages, Row } from "tertulia-react";
+import { useClient, type PagedMessages, type ReadableMessages, type Row } from "tertulia-react";
 
 import { useEncryption } from "../encryption";
 import { useMessageActions } from "../message/context";
@@ -22,7 +20,8 @@ import { useBriefly, useFollowing } from "./scrolling";
 
 const HIGHLIGHT_MS = 3_000;
 const FROM_BOTTOM = { startRenderingFromBottom: true };
-const VIEWABLE = { minimumViewTime: 250, itemVisiblePercentThreshold: 20 };
+/** A row is in view if it is there whole, or fills a part of the list. */
+const VIEWABLE = { minimumViewTime: 250, viewAreaCoveragePercentThreshold: 5 };
 const keyOf = (row: Row) => row.key;
 const typeOf = (row: Row) => {
   if (row.type !== "message") return row.type;
@@ -41,7 +40,9 @@ interface MessageListProps {
   startKey?: string;
   unread?: number;
   onAtEnd?: (isAtEnd: boolean | null) => void;
-  onSeen?: (event: Event) => void;
+  onSeen?: ReadableMessages["see"];
+  /** The user has pressed the button that goes to the end. */
+  onSkip?: () => void;
 }
 
 /**
@@ -105,8 +106,8 @@ function Older({ isLoadingOlder, error, loadOlder }: PagedMessages) {
   );
 }
 
-function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageListProps) {
-  const [t, styles] = [useTexts(), useStyles()];
+function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen, onSkip }: MessageListProps) {
+  const [t, client, styles] = [useTexts(), useClient(), useStyles()];
   const { hasOlder, isLoadingOlder, error, loadOlder } = messages;
   const rows = useAnchoredRows(messages.items, hasOlder);
   const found = rows.findIndex(({ key }) => key === startKey);
@@ -137,13 +138,24 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
     ({ item }: { item: Row }) => <RowView row={item} isMarked={item.key === markedKey} />,
     [markedKey],
   );
-  const seen = useStable(({ viewableItems }: { viewableItems: { item?: Row }[] }) => {
-    const event = viewableItems
-      .flatMap(({ item }) => (item && eventOfRow(item)) ?? [])
-      .sort((a, b) => a.seq - b.seq)
-      .pop();
-    if (event) onSeen?.(event);
-  });
+  const [keysInView, setKeysInView] = useState<string[]>([]);
+  const seen = useStable(({ viewableItems }: { viewableItems: { item?: Row }[] }) =>
+    setKeysInView(viewableItems.flatMap(({ item }) => item?.key ?? [])),
+  );
+  useEffect(() => {
+    if (!onSeen) return;
+    const report = () =>
+      onSeen(
+        rows.filter(({ key }) => keysInView.includes(key)),
+        { isAtEnd: isAtEnd === true },
+      );
+    report();
+    return client.on("change", report);
+  }, [client, onSeen, rows, keysInView, isAtEnd]);
+  const skip = () => {
+    onSkip?.();
+    toEnd();
+  };
   return (
     <View style={layout.fill}>
       <Older {...messages} />
@@ -167,7 +179,7 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
       />
       {isAtEnd === false && (
         <View style={styles.corner}>
-          <IconButton icon="down" tone="text" label={t.toLatest} onPress={toEnd} style={styles.floating} />
+          <IconButton icon="down" tone="text" label={t.toLatest} onPress={skip} style={styles.floating} />
           {unread > 0 && (
             <View style={styles.count}>
               <Badge value={unread} />

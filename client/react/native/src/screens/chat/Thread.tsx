@@ -23,7 +23,7 @@ export interface ThreadProps {
 
 export function Thread({ conversationId, messageId, focused = true, onBack }: ThreadProps) {
   const [t, overlay, chat] = [useTexts(), useOverlay(), useChat(conversationId)];
-  const thread = useThread(conversationId, messageId, { active: focused });
+  const thread = useThread(conversationId, messageId, { active: focused, markRead: false });
   // The first message waits for the oldest page: pages must arrive above all rows for the list to stay in place.
   const messages = useMemo(
     () =>
@@ -50,7 +50,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   return (
     <Screen key={messageId} surface="ground" header={header}>
       <MessageActionsProvider chat={chat} rows={messages.items} thread={messageId} onReveal={reveal}>
-        <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} />
+        <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} onSeen={thread.see} />
       </MessageActionsProvider>
       <ChatFooter
         chat={chat}

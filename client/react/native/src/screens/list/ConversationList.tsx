@@ -1,6 +1,6 @@
 import { useCallback } from "react";
 import { View } from "react-native";
-import { conversationActions, titleOf } from "tertulia-client/views";
+import { conversationActions, markAsRead, titleOf } from "tertulia-client/views";
 import { useClient, useClientValue, useConversations, type ConversationRow } from "tertulia-react";
 
 import { useKeeping } from "../details/keeping";
@@ -56,22 +56,13 @@ export function ConversationList({
   const browses = useClientValue(({ features }) => features.browsesGroups);
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
-    const [{ conversation, isMarkedUnread }, { pin, mute, archive, unfollow, leave, remove }] = [chat, keeping(chat)];
-    const { markUnread } = conversationActions(client, conversation);
-    const mark = entry(isMarkedUnread ? "markRead" : "markUnread", "eye", () =>
-      client.keep(conversation, { marked_unread: !isMarkedUnread }),
-    );
+    const [{ conversation }, { pin, mute, archive, unfollow, leave, remove }] = [chat, keeping(chat)];
+    const mark = conversationActions(client, conversation).markRead
+      ? entry("markRead", "eye", () => markAsRead(client, conversation))
+      : entry("markUnread", "eye", () => client.keep(conversation, { marked_unread: true }));
     choose(
       titleOf(t, chat),
-      offered({ type: "conversation", conversation }, [
-        pin,
-        mute,
-        markUnread && mark,
-        archive,
-        unfollow,
-        leave,
-        remove,
-      ]),
+      offered({ type: "conversation", conversation }, [pin, mute, mark, archive, unfollow, leave, remove]),
     );
   });
   const renderItem = useCallback(

@@ -1,0 +1,15 @@
+export class Clock {
+    /**
+     * @param {string} userKey
+     * @param {import("../storage/store.js").Store | null} store
+     */
+    constructor(userKey: string, store: import("../storage/store.js").Store | null);
+    /** The server's time in milliseconds. Between two connections it never stands still or goes back. */
+    now(): number;
+    /** What `Date.now()` will be at this time of the server. */
+    onDevice(serverMs: number): number;
+    welcomed({ now_ms: nowMs }: import("../protocol.js").Welcome): void;
+    load(): Promise<void>;
+    keep(): Promise<void>;
+    #private;
+}

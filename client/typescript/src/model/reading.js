@@ -1,0 +1,61 @@
+// How far the read mark may move. Pure.
+//
+// It moves over messages that the user has seen and could read. It passes another message only on the way to a later one, and
+// only if that loses nothing: the message has no timer, and its key does not wait in a backup.
+
+import { setsTimer } from "./disappear.js";
+import { isCounted } from "./summary.js";
+
+/** @import { Event } from "../protocol.js" */
+/** @import { Conversation } from "./conversation.js" */
+
+/**
+ * What a message is to its reader.
+ * - `nothing`: there is nothing to read, as in their own message or a deleted one
+ * - `shown`, `unshown`: they can read it, and it was on screen or not
+ * - `unreadable`: this device has no key for it
+ * - `locked`: the same, but the key may wait in a backup
+ * @typedef {"nothing" | "shown" | "unshown" | "unreadable" | "locked"} Visibility
+ */
+
+/**
+ * The last event that the mark may pass, if any.
+ * @param {Event[]} events the unread ones, the oldest first and without gaps
+ * @param {number} reachedSeq the screen has come down to this event. Later messages count only if they were shown
+ * @param {(message: Event) => Visibility} visibilityOf
+ */
+export function lastRead(events, reachedSeq, visibilityOf) {
+  /** @type {Event | undefined} */
+  let last;
+  let followsUnreadable = false;
+  for (const event of events) {
+    const visibility = isCounted(event) ? visibilityOf(event) : "nothing";
+    const isReached = event.seq <= reachedSeq;
+    if (visibility === "nothing") {
+      if (isReached && !followsUnreadable) last = event;
+      continue;
+    }
+    if (visibility === "locked" || (visibility !== "shown" && (event.timer || !isReached))) break;
+    followsUnreadable = visibility === "unreadable";
+    if (!followsUnreadable) last = event;
+  }
+  return last;
+}
+
+/**
+ * Whether unread messages lie before the oldest event that is held.
+ * @param {Conversation} conversation
+ * @param {string} me
+ */
+export function lacksUnread({ hasOlder, log, readSeq, unread }, me) {
+  if (!hasOlder || log.firstSeq <= readSeq + 1) return false;
+  return unread > log.events.filter((it) => isCounted(it) && it.sender_id !== me).length;
+}
+
+/** Whether the settings or the events that are held show a timer. */
+export const hasTimers = (/** @type {Conversation} */ { settings, log }) =>
+  settings.disappear_after_s > 0 || log.events.some((it) => it.timer !== undefined || setsTimer(it));
+
+/** Whether a message after this event can have a timer, although it is not held. */
+export const mayHaveTimers = (/** @type {Conversation} */ conversation, /** @type {number} */ afterSeq) =>
+  conversation.hasStaleSettings || conversation.settings.seq > afterSeq || hasTimers(conversation);

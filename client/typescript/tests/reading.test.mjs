@@ -1,0 +1,156 @@
+// The read mark moves over what was shown and could be read.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { lastRead } from "../src/model/reading.js";
+import { Following, conversationActions, markAsRead, messagesView, threadView } from "../src/views/index.js";
+import { DIRECT, ok, stage } from "./support/app.mjs";
+import { ANA, BRUNO, ME, message, row } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+const HOUR_MS = 3_600_000;
+const TIMER = { timer: { after_s: 30, from: "reading" } };
+const ENCRYPTED = { content: undefined, ciphertext: "AAAA", algorithm: "tertulia.megolm.v1" };
+
+test("the rule, for each kind of message", () => {
+  const VISIBILITIES = { n: "nothing", s: "shown", u: "unshown", x: "unreadable", l: "locked" };
+  // A capital has a timer. The screen has come down to the bar, and the number is how many the mark passes.
+  const cases = { "uus|": 3, "ss|u": 2, "s|ss": 3, "s|sus": 2, "sUs|": 1, "SS|": 2, "sx|": 1, "sxs|": 3, "sXs|": 1 };
+  Object.assign(cases, { "sls|": 1, "sxn|": 1, "sN|n": 2, "x|s": 2, "|n": 0, "u|": 1 });
+  for (const [messages, count] of Object.entries(cases)) {
+    const letters = [...messages.replace("|", "")];
+    const events = letters.map((letter, at) => message(at + 1, letter === letter.toUpperCase() ? TIMER : {}));
+    const last = lastRead(events, messages.indexOf("|"), ({ seq }) => VISIBILITIES[letters[seq - 1].toLowerCase()]);
+    assert.equal(last?.seq ?? 0, count, messages);
+  }
+});
+
+/** Ana has written these messages, and the user opens the chat. */
+async function opened(t, messages, { settingsSeq, welcome } = {}) {
+  const world = await stage(t, welcome);
+  const { server } = world;
+  const write = (fields) => server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fields });
+  const events = messages.map(write);
+  const client = await world.connect(await world.open({ previews: false }));
+  const conversation = client.direct(ANA);
+  await until("the row", () => conversation.unread === events.length);
+  if (settingsSeq) conversation.applySettings({ seq: settingsSeq });
+  const view = messagesView(client, DIRECT);
+  client.show(conversation);
+  await until("a screenful", () => conversation.log.events.length >= Math.min(50, events.length));
+  const rows = (from, to) => view.getSnapshot().items.filter((it) => it.seq >= from && it.seq <= to);
+  return { ...world, client, conversation, events, view, rows, write };
+}
+
+test("a message with a timer stays unread until it was on screen", async (t) => {
+  const { conversation, view, rows, server } = await opened(t, Array(30).fill(TIMER));
+  view.see(rows(1, 10));
+  view.see(rows(21, 30), { isAtEnd: true });
+  assert.equal(conversation.unread, 20);
+  assert.equal(conversation.log.events[10].waits_for_reading, true);
+  view.see(rows(11, 20));
+  assert.equal(conversation.unread, 0);
+  await until("the mark", () => server.heardOf("dm:read").at(-1)?.data.seq === 30);
+});
+
+test("a chat that opens before it has loaded loses no message with a timer", async (t) => {
+  const { client, conversation } = await opened(t, [TIMER, ...Array(79).fill({})], { settingsSeq: 1 });
+  client.markRead();
+  await until("the first message", () => conversation.log.firstSeq === 1);
+  await client.request("ping");
+  assert.deepEqual([conversation.unread, conversation.log.events[0].waits_for_reading], [80, true]);
+  client.markRead();
+  assert.deepEqual([conversation.unread, conversation.log.events[0].content], [0, "hello"]);
+});
+
+test("one call passes older messages without a timer, and fetches them only if they could have one", async (t) => {
+  for (const settingsSeq of [0, 1]) {
+    const { client, conversation } = await opened(t, Array(80).fill({}), { settingsSeq });
+    client.markRead();
+    await until("the mark", () => conversation.unread === 0);
+    assert.equal(conversation.log.firstSeq === 1, settingsSeq === 1);
+  }
+});
+
+test("a client without encryption leaves ciphertext unread, unless the app has its own algorithm", async (t) => {
+  const { client, conversation } = await opened(t, [{ ...ENCRYPTED, algorithm: "own" }, ENCRYPTED, {}]);
+  client.markRead();
+  assert.equal(conversation.readSeq, 1);
+});
+
+test("Mark as read passes everything, also offline and in a chat that is not shown", async (t) => {
+  const { client, conversation, server, connect } = await opened(t, [TIMER, ENCRYPTED]);
+  client.show(null);
+  await client.stop();
+  assert.equal(conversationActions(client, conversation).markRead, true);
+  await markAsRead(client, conversation);
+  assert.deepEqual([conversation.unread, conversationActions(client, conversation).markRead], [0, undefined]);
+  await connect(client);
+  await until("the mark", () => server.heardOf("dm:read").at(-1)?.data.seq === 2);
+});
+
+test("a reply with a timer is read in its thread, and not by the line that stands for it", async (t) => {
+  const { client, conversation, events, view, write, answers } = await opened(t, [{}, {}]);
+  answers["conversation:keep"] = () => ok({ kept: { version: 1 } });
+  const replies = [1, 2].map(() => write({ ...TIMER, thread: events[0].id, thread_seq: 1 }));
+  await until("the replies", () => conversation.unread === 4);
+  view.see(view.getSnapshot().items, { isAtEnd: true });
+  assert.equal(conversation.unread, 2);
+
+  const thread = threadView(client, DIRECT, events[0].id);
+  const see = ({ id }) => thread.see(thread.getSnapshot().items.filter((it) => it.event?.id === id));
+  see(replies[1]);
+  assert.deepEqual([thread.readSeq(), conversation.unread], [0, 2]);
+  see(replies[0]);
+  assert.deepEqual([thread.readSeq(), conversation.unread], [4, 0]);
+});
+
+test("a list follows a burst only up to a message with a timer, and does not return to what it has passed", async (t) => {
+  const { client, rows } = await opened(t, [{}, TIMER, {}]);
+  const following = new Following(client);
+  const stop = (readSeq) => following.stopAt(following.firstUnread(rows(1, 3), readSeq), { isWatched: true })?.seq;
+  assert.deepEqual([stop(3), stop(0), stop(1)], [undefined, undefined, 2]);
+  following.passed(rows(3, 3));
+  assert.equal(stop(1), undefined);
+});
+
+test("timers go by the server's clock, also after a restart, and setting the device's back does not lengthen them", async (t) => {
+  const [realNow, fromSending] = [Date.now, { timer: { after_s: 3_600, from: "sending" } }];
+  const { server, open, connect } = await stage(t, { level: 8, now_ms: realNow() });
+  server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fromSending });
+  let aheadMs = 2 * HOUR_MS;
+  t.mock.method(Date, "now", () => realNow() + aheadMs);
+  const first = await connect(await open({ previews: false }));
+  await until("the message", () => first.direct(ANA).log.last);
+  await first.stop();
+
+  const client = await open();
+  const text = () => client.excerpt(client.direct(ANA), client.direct(ANA).log.events).at(-1)?.text;
+  assert.equal(text(), "hello");
+  aheadMs += HOUR_MS;
+  assert.equal(text(), undefined);
+  aheadMs = 0;
+  assert.equal(text(), undefined);
+});
+
+test("a group's late readers are fetched when it opens again", async (t) => {
+  const { answers, connect, open, setRows } = await stage(t);
+  const own = message(2, { sender_id: ME });
+  const bruno = { user_id: BRUNO, role: "member", joined_seq: 1, delivered_seq: 0, read_seq: 0 };
+  setRows(row({ kind: "group", last_seq: 2, last_event_id: own.id, read_seq: 2, unread: 0 }));
+  answers.history = () => ok({ events: [own], last_seq: 2, has_more: false });
+  answers["conversation:get"] = () => ok({ members: 2, role: "member" });
+  answers["conversation:members"] = () => ok({ members: [bruno], has_more: false });
+  const client = await connect(await open({ previews: false }));
+  await until("the group", () => client.list().length > 0);
+  const [group] = client.list();
+  client.show(group);
+  await until("its members", () => group.members && group.log.last);
+  client.show(null);
+  assert.equal(group.progress(2), "sent");
+
+  bruno.read_seq = 2;
+  client.show(group);
+  await until("the ticks", () => group.progress(2) === "read" && group.members.get(BRUNO).read_seq === 2);
+});
