@@ -18,8 +18,10 @@ const QUIET: Duration = Duration::from_millis(60);
 /// The name of each count, and by how much it may exceed the double.
 const COUNTS: [(&str, u64); 3] = [("statements", 8), ("rows and index entries", 30), ("pages", 50)];
 const SPARE_BYTES: u64 = 200;
-/// Two statements grow, and are not counted, so that all else that their operations read is.
-const UNCOUNTED: [&str; 2] = [
+/// These statements are not counted, so that all else that their operations read is.
+const UNCOUNTED: [&str; 3] = [
+    // Earlier requests' attempts to notify are written together, at any time.
+    "INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, attempts)",
     // Whoever reads a conversation's settings checks which of its pins have expired, up to 50.
     "ARRAY(SELECT e.seq FROM event e WHERE",
     // The first delivery to a user after a restart reads their list of conversations.
