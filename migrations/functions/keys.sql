@@ -41,7 +41,7 @@ BEGIN
     EXECUTE format('UPDATE key_device SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
                    'signature = %2$L, fallback_id = NULL, fallback_key = NULL, fallback_signature = NULL, '
                    'one_time_ids = %3$L, one_time_keys = %3$L, one_time_signatures = %3$L, given_ids = %3$L, '
-                   'acknowledged = newest_position, used_at_ms = NULL '
+                   'acknowledged = newest_position, used_at_ms = NULL, sign_in = NULL '
                    'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', p_slot, '', '{}')
         USING p_user, p_id;
     GET DIAGNOSTICS updated = ROW_COUNT;
@@ -70,12 +70,12 @@ END $$;
 -- Devices as they are from now on, with more one-time keys (k_*, of the k_device-th device). What is NULL stays as it is.
 -- Outcomes: 0 done, 1 it is another device's id, was removed, or is the recovery device of another backup, 2 too many devices, 3 too many
 -- one-time keys.
-CREATE OR REPLACE FUNCTION put_key_devices(
+CREATE OR REPLACE FUNCTION publish_key_devices(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     d_slot integer[], d_user uuid[], d_id uuid[], d_name text[], d_identity text[], d_signing text[], d_signature text[],
     f_id text[], f_key text[], f_signature text[],
     k_device bigint[], k_id text[], k_key text[], k_signature text[],
-    p_devices_max bigint, p_devices_ever_max bigint, p_keys_max bigint
+    p_devices_max bigint, p_devices_ever_max bigint, p_keys_max bigint, d_sign_in bytea[]
 ) RETURNS TABLE (outcome smallint, unclaimed integer) LANGUAGE plpgsql AS $$
 DECLARE
     x              record;
@@ -88,8 +88,8 @@ DECLARE
     now_ms         bigint := extract(epoch FROM now()) * 1000;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
-    FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id, d_name, d_identity, d_signing, d_signature, f_id, f_key, f_signature)
-                 WITH ORDINALITY AS d (slot, user_id, id, name, identity, signing, signature, f_id, f_key, f_signature, ord)
+    FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id, d_name, d_identity, d_signing, d_signature, f_id, f_key, f_signature, d_sign_in)
+                 WITH ORDINALITY AS d (slot, user_id, id, name, identity, signing, signature, f_id, f_key, f_signature, sign_in, ord)
                  ORDER BY d.ord
     LOOP
         unclaimed := 0;
@@ -124,20 +124,33 @@ BEGIN
         IF outcome = 0 THEN
             INSERT INTO key_device AS d (slot, user_id, device_id, state, name, identity_key, signing_key, signature,
                                          fallback_id, fallback_key, fallback_signature, one_time_ids, one_time_keys,
-                                         one_time_signatures, given_ids, newest_position, acknowledged, used_at_ms)
+                                         one_time_signatures, given_ids, newest_position, acknowledged, used_at_ms, sign_in)
                 VALUES (x.slot, x.user_id, x.id, 1, x.name, x.identity, x.signing, x.signature, x.f_id, x.f_key,
-                        x.f_signature, new_ids, new_keys, new_signatures, '{}', 0, 0, now_ms)
+                        x.f_signature, new_ids, new_keys, new_signatures, '{}', 0, 0, now_ms, x.sign_in)
                 ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
                     name = coalesce(excluded.name, d.name), signature = excluded.signature,
                     fallback_id = coalesce(excluded.fallback_id, d.fallback_id),
                     fallback_key = coalesce(excluded.fallback_key, d.fallback_key),
                     fallback_signature = coalesce(excluded.fallback_signature, d.fallback_signature),
                     one_time_ids = excluded.one_time_ids, one_time_keys = excluded.one_time_keys,
-                    one_time_signatures = excluded.one_time_signatures, used_at_ms = excluded.used_at_ms;
+                    one_time_signatures = excluded.one_time_signatures, used_at_ms = excluded.used_at_ms,
+                    sign_in = coalesce(excluded.sign_in, d.sign_in);
         END IF;
         RETURN NEXT;
     END LOOP;
 END $$;
+
+-- For nodes up to 0.5.0.
+CREATE OR REPLACE FUNCTION put_key_devices(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[], d_name text[], d_identity text[], d_signing text[], d_signature text[],
+    f_id text[], f_key text[], f_signature text[],
+    k_device bigint[], k_id text[], k_key text[], k_signature text[],
+    p_devices_max bigint, p_devices_ever_max bigint, p_keys_max bigint
+) RETURNS TABLE (outcome smallint, unclaimed integer) LANGUAGE sql AS $$
+    SELECT * FROM publish_key_devices($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
+                                      $21, $22, $23, '{}')
+$$;
 
 -- Devices that have no keys any more, get no messages, and do not come back. A recovery device goes only with its backup's header.
 CREATE OR REPLACE FUNCTION remove_key_devices(

@@ -112,6 +112,7 @@ fn key(id: &str) -> SignedKey {
 
 fn device(address: DeviceAddress, one_time_keys: &[&str]) -> PutKeyDevice {
     PutKeyDevice {
+        sign_in: Default::default(),
         address,
         name: None,
         identity_key: "identity".to_owned(),

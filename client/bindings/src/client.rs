@@ -389,7 +389,17 @@ impl TertuliaClient {
         Ok(())
     }
 
-    /// Marks a conversation as read up to `seq`.
+    /// Reports the first and the last event on screen, after each drawing and scrolling. The read mark follows.
+    pub fn see_range(&self, conversation_id: String, first_seq: u64, last_seq: u64) -> Fallible<()> {
+        Ok(self.0.see_range(id(&conversation_id)?, Seq::new(first_seq)..=Seq::new(last_seq))?)
+    }
+
+    /// Marks everything as read because the user asks for it: also what they have not seen, or cannot read.
+    pub fn mark_as_read(&self, conversation_id: String) -> Fallible<()> {
+        Ok(self.0.mark_as_read(id(&conversation_id)?)?)
+    }
+
+    /// Marks the stored events up to `seq` as read, for a program without a screen.
     pub fn see(&self, conversation_id: String, seq: u64) -> Fallible<()> {
         Ok(self.0.see(id(&conversation_id)?, Seq::new(seq))?)
     }

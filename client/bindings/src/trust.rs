@@ -58,4 +58,9 @@ impl TertuliaClient {
     pub fn unreadable_by(&self, message_id: i64) -> Fallible<Vec<String>> {
         Ok(self.0.unreadable_by(MessageId(message_id))?.into_iter().map(|it| it.text()).collect())
     }
+
+    /// Sends a message of the user's again for those who cannot read it, and ends that notice. Let the user decide.
+    pub fn send_again(&self, message_id: i64) -> Fallible<i64> {
+        Ok(self.0.send_again(MessageId(message_id))?.0)
+    }
 }

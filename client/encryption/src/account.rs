@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The lifetime of a fallback key. Until it is replaced, it can start any number of sessions.
-const FALLBACK_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
+pub const FALLBACK_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 
 impl Encryption {
     /// Migrates the tables, and creates this device if there is none.

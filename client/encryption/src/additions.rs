@@ -19,9 +19,9 @@ use crate::{
 };
 
 /// The most additions by this device that wait for their group to be encrypted. Older ones stay unconfirmed.
-const OWN_MAX: i64 = 256;
+pub const OWN_MAX: i64 = 256;
 /// Confirmations kept per user who sent them. Above it the oldest are dropped.
-const CONFIRMED_MAX: i64 = 2_000;
+pub const CONFIRMED_MAX: i64 = 2_000;
 /// SHA-256 in base64 without padding.
 const DIGEST_BYTES: usize = 43;
 

@@ -30,9 +30,25 @@ pub struct Plaintext {
     pub franking_key: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<EncryptedFile>,
+    /// The app's own data. This library only passes it on, like the next two.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payload: Option<serde_json::Value>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<serde_json::Value>,
+    /// One item for each file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub media: Option<serde_json::Value>,
 }
 
 impl Plaintext {
+    /// Keeps in an edit what another client has put into the message.
+    pub fn keep_details_of(&mut self, edited: Option<Self>) {
+        let Some(edited) = edited else { return };
+        self.payload = edited.payload;
+        self.link = edited.link.filter(|it| it["url"].as_str().is_some_and(|url| self.content.contains(url)));
+        self.media = edited.media.filter(|_| edited.files == self.files);
+    }
+
     /// Returns the content if it is what `nonce` commits to, or if the sender does not commit at all. A sender who
     /// commits to something else could not be reported, so such a message is not shown.
     pub fn franked(self, nonce: &str) -> Option<Disclosure> {
@@ -88,6 +104,9 @@ pub enum Body {
         /// The sender has the session from this index on.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         before: Option<u32>,
+        /// As in `Session`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        conversation_key: Option<String>,
     },
     /// An empty body, for a message that only carries statements.
     Statements,
@@ -110,4 +129,27 @@ pub fn from_text(text: &str) -> Option<OlmMessage> {
     }
     let kind = words.next()?.parse().ok()?;
     OlmMessage::from_parts(kind, &base64_decode(words.next()?).ok()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn an_edit_keeps_the_payload_and_the_card_of_a_link_that_it_still_has() {
+        let id = UserId::from_u128(1);
+        let plaintext = |content: &str, payload: Value, link: Value| -> Plaintext {
+            serde_json::from_value(json!({ "content": content, "conversation_id": id, "temp_id": "t", "sender_id": id,
+                "device_id": id, "payload": payload, "link": link }))
+            .unwrap()
+        };
+        let (payload, card) = (json!({ "room": 7 }), json!({ "url": "https://example.org" }));
+        for (text, link) in [("see https://example.org", card.clone()), ("no link", Value::Null)] {
+            let mut edit = plaintext(text, Value::Null, Value::Null);
+            edit.keep_details_of(Some(plaintext("https://example.org", payload.clone(), card.clone())));
+            assert_eq!(edit, plaintext(text, payload.clone(), link));
+        }
+    }
 }

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// How long a user's device list is cached.
-const FRESH_MS: i64 = 5 * 60 * 1_000;
+pub const FRESH_MS: i64 = 5 * 60 * 1_000;
 /// In a conversation of at most this many members, the lists are fetched for each message.
 pub const SMALL_MEMBERS_MAX: usize = 20;
 /// The delay before claiming a key again from a device that had none.
@@ -21,9 +21,9 @@ pub const CLAIM_AGAIN_MS: i64 = 60 * 1_000;
 /// The most users, or devices, in one request.
 const BATCH_MAX: usize = 100;
 /// The most devices per user. Any further ones that the server lists are ignored.
-const DEVICES_MAX: usize = 64;
+pub const DEVICES_MAX: usize = 64;
 /// The most devices of one user that are known only from their messages.
-const NEVER_LISTED_MAX: u32 = 256;
+pub const NEVER_LISTED_MAX: u32 = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeviceState {

@@ -18,6 +18,11 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn disclosure(&self, connection: &Connection, id: MessageId) -> Result<Option<Disclosure>, EncryptionError> {
+        Ok(self.opened(connection, id)?.and_then(|(plaintext, nonce)| plaintext.franked(&nonce)))
+    }
+
+    /// A message's plaintext, and its `nonce`.
+    fn opened(&self, connection: &Connection, id: MessageId) -> Result<Option<(Plaintext, String)>, EncryptionError> {
         let Some(device) = self.decrypted_from(connection, id)? else { return Ok(None) };
         let (Id(user), session_id, ciphertext, nonce): (Id<UserId>, String, String, Option<String>) = connection
             .prepare_cached(SEALED)?
@@ -25,7 +30,7 @@ impl Encryption {
         let inbound = self.inbound(connection, &session_id, DeviceAddress { user, device })?;
         Ok(inbound.and_then(|mut inbound| {
             let opened = inbound.session.decrypt(&MegolmMessage::from_base64(&ciphertext).ok()?).ok()?;
-            serde_json::from_slice::<Plaintext>(&opened.plaintext).ok()?.franked(nonce.as_deref().unwrap_or_default())
+            Some((serde_json::from_slice(&opened.plaintext).ok()?, nonce.unwrap_or_default()))
         }))
     }
 
@@ -39,10 +44,17 @@ impl Encryption {
         conversation: ConversationId,
         event: EventId,
     ) -> Result<Option<Disclosure>, EncryptionError> {
-        let find = "SELECT message_id FROM messages WHERE conversation_id = ?1 AND event_id = ?2";
-        let id =
-            connection.query_row(find, (Id(conversation), Id(event)), |row| row.get(0).map(MessageId)).optional()?;
-        id.map_or(Ok(None), |id| self.disclosure(connection, id))
+        message_of(connection, conversation, event)?.map_or(Ok(None), |id| self.disclosure(connection, id))
+    }
+
+    pub(crate) fn plaintext_of_event(
+        &self,
+        connection: &Connection,
+        conversation: ConversationId,
+        event: EventId,
+    ) -> Result<Option<Plaintext>, EncryptionError> {
+        let Some(id) = message_of(connection, conversation, event)? else { return Ok(None) };
+        Ok(self.opened(connection, id)?.map(|(plaintext, _)| plaintext))
     }
 
     /// The device that encrypted a message, if the message has been decrypted.
@@ -56,4 +68,13 @@ impl Encryption {
         let tag: Option<String> = connection.prepare_cached(tag)?.query_row([id.0], |row| row.get(0)).optional()?;
         Ok(tag.and_then(|tag| tag.parse().ok()))
     }
+}
+
+fn message_of(
+    connection: &Connection,
+    conversation: ConversationId,
+    event: EventId,
+) -> rusqlite::Result<Option<MessageId>> {
+    let find = "SELECT message_id FROM messages WHERE conversation_id = ?1 AND event_id = ?2";
+    connection.query_row(find, (Id(conversation), Id(event)), |row| row.get(0).map(MessageId)).optional()
 }

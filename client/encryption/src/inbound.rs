@@ -30,7 +30,7 @@ pub struct Inbound {
 /// Anybody may send any number of sessions. So those that have decrypted nothing are backed up within a budget: of one
 /// other user, and of all. The second limits only strangers.
 pub const UNUSED_OF_ONE_MAX: u32 = 1_000;
-const UNUSED_MAX: u32 = 20_000;
+pub const UNUSED_MAX: u32 = 20_000;
 
 const FIND: &str = "SELECT pickle, conversation_id, is_restored FROM encryption_inbound \
                     WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";

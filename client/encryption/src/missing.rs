@@ -16,13 +16,13 @@ use crate::{
 };
 
 /// The delay before a missing session is first requested, because it may still be in transit.
-const GRACE_MS: i64 = 2_000;
+pub const GRACE_MS: i64 = 2_000;
 /// The delays between further requests. After the last one, the session is not requested again.
-const PAUSES_MS: [i64; 5] = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
+pub const PAUSES_MS: [i64; 5] = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
 /// The most session requests that are sent or answered in one turn.
 const BATCH_MAX: u32 = 50;
 /// The shortest time before the same session is sent to the same device again.
-const ANSWER_AGAIN_MS: i64 = 10_000;
+pub const ANSWER_AGAIN_MS: i64 = 10_000;
 /// Selects up to `?2` missing sessions whose request is due at the time `?1`.
 const DUE: &str = "WHERE wait_ms IS NOT NULL AND ?1 NOT BETWEEN since_ms AND since_ms + wait_ms - 1 \
                    ORDER BY since_ms + wait_ms LIMIT ?2";
@@ -168,8 +168,14 @@ impl Encryption {
         {
             let before = self.inbound(&transaction, &session_id, owner)?.map(|it| it.session.first_known_index());
             let device_id = Some(owner.device);
-            let body =
-                Body::Request { conversation_id: conversation, session_id: session_id.clone(), device_id, before };
+            let conversation_key = crate::pairs::direct_key(&transaction, conversation)?;
+            let body = Body::Request {
+                conversation_id: conversation,
+                session_id: session_id.clone(),
+                device_id,
+                before,
+                conversation_key,
+            };
             // The sender's other devices can only show it. That a new device lacks old keys says nothing about a block.
             if is_older && (times == 0 || is_found) && owner.user != self.user() {
                 for device in KnownDevice::of_user(&transaction, owner.user)? {

@@ -18,12 +18,12 @@ use crate::{
 };
 
 /// The most sessions kept per device. There can be several if both sides started one at once, or if one broke.
-const SESSIONS_MAX: u32 = 5;
+pub const SESSIONS_MAX: u32 = 5;
 /// The most sessions, over all devices, that others have started and this device has not written to. Above it the
 /// oldest are dropped.
 pub const STRANGERS_MAX: u32 = 2_000;
 /// The shortest time between replacements of a broken session, so that garbage messages cannot use up one-time keys.
-const BROKEN_AGAIN_MS: i64 = 60 * 60 * 1_000;
+pub const BROKEN_AGAIN_MS: i64 = 60 * 60 * 1_000;
 /// The most messages in one session with a recovery device. Each is decrypted from the session's start, and vodozemac
 /// skips at most 2,000.
 pub const RECOVERY_MESSAGES_MAX: u64 = 1_000;

@@ -27,7 +27,7 @@ use crate::{
 pub const MESSAGES_MAX: u32 = 100;
 pub const AGE_MAX_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 /// How long after its start a session's recipients are remembered. After that, requests for it are not answered.
-const REMEMBERED_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
+pub const REMEMBERED_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SealError {
@@ -112,6 +112,9 @@ impl Encryption {
         let transaction = begin(connection)?;
         let files = self.take_files(&transaction, conversation, command)?;
         let mut plaintext = self.plaintext(conversation, command, files)?;
+        if let Some(edited) = plaintext.message_id {
+            plaintext.keep_details_of(self.plaintext_of_event(&transaction, conversation, edited)?);
+        }
         let mut session = self.shared_session(&transaction, conversation, members, now_ms)?;
         let (session_id, index) = (session.session_id(), session.message_index());
         note_readers(&transaction, (&session_id, index), members.iter().copied().filter(|it| *it != self.user()))?;
@@ -160,6 +163,9 @@ impl Encryption {
             message_id,
             franking_key: None,
             files,
+            payload: None,
+            link: None,
+            media: None,
         })
     }
 
@@ -198,8 +204,7 @@ impl Encryption {
                 return Ok(session);
             }
         }
-        let over = "UPDATE encryption_outbound SET pickle = NULL WHERE conversation_id = ?1 AND pickle IS NOT NULL";
-        transaction.prepare_cached(over)?.execute([Id(conversation)])?;
+        end_session(transaction, conversation)?;
         let old = "DELETE FROM encryption_outbound WHERE pickle IS NULL AND began_at_ms < ?1";
         transaction.prepare_cached(old)?.execute([now_ms - REMEMBERED_MS])?;
         let session = GroupSession::new(SessionConfig::version_1());
@@ -243,12 +248,22 @@ impl Encryption {
             let conversation_key = crate::pairs::direct_key(transaction, conversation)?;
             let body = Body::Session { conversation_id: conversation, session_key: key.to_base64(), conversation_key };
             if self.write(transaction, device, &body, now_ms)? {
+                let gives =
+                    "UPDATE encryption_queue SET gives = ?1 WHERE place = (SELECT max(place) FROM encryption_queue)";
+                transaction.prepare_cached(gives)?.execute([session_id])?;
                 let given = "UPDATE encryption_shares SET is_given = 1 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
                 transaction.prepare_cached(given)?.execute((session_id, Id(device.user), Id(device.device)))?;
             }
         }
         Ok(())
     }
+}
+
+/// The conversation's next message begins a new session.
+pub fn end_session(transaction: &Transaction<'_>, conversation: ConversationId) -> Result<(), EncryptionError> {
+    let over = "UPDATE encryption_outbound SET pickle = NULL WHERE conversation_id = ?1 AND pickle IS NOT NULL";
+    transaction.prepare_cached(over)?.execute([Id(conversation)])?;
+    Ok(())
 }
 
 fn holders(connection: &Connection, session_id: &str) -> Result<BTreeSet<DeviceAddress>, EncryptionError> {

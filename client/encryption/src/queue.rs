@@ -16,9 +16,19 @@ const SENT_MAX: u32 = 100;
 const SENT_BYTES: usize = 48 * 1024;
 /// The attempts after which a message that holds nothing up is dropped. If the device returns, it requests the keys that
 /// it lacks.
-const ATTEMPTS_MAX: u32 = 40;
-const RETRY_FIRST_MS: i64 = 2_000;
-const RETRY_MAX_MS: i64 = 10 * 60 * 1_000;
+pub const ATTEMPTS_MAX: u32 = 40;
+/// The number of ids kept for deduplication. It exceeds the size of a device's queue on the server.
+pub const REMEMBERED: i64 = 1_024;
+pub const RETRY_FIRST_MS: i64 = 2_000;
+pub const RETRY_MAX_MS: i64 = 10 * 60 * 1_000;
+
+/// A member can read once the server takes a session that it had refused.
+const TAKEN_LATE: &str = "UPDATE encryption_unreadable AS u SET before_index = min(u.before_index, s.from_index) \
+    FROM encryption_queue q JOIN encryption_shares s ON (s.session_id, s.user_id, s.device_id) = (q.gives, q.user_id, q.device_id) \
+    WHERE q.message_id = ?1 AND q.holds_up IS NULL AND u.session_id = q.gives AND u.user_id = q.user_id";
+/// The conversation's next message gives a dropped session again.
+const NOT_GIVEN: &str = "UPDATE encryption_shares SET is_given = 0 WHERE (session_id, user_id, device_id) = \
+    (SELECT gives, user_id, device_id FROM encryption_queue WHERE message_id = ?1 AND attempts >= ?2 AND holds_up IS NULL)";
 
 /// New messages of the conversation `holds_up` wait until the server has taken or refused it.
 pub fn enqueue(
@@ -78,7 +88,10 @@ impl Encryption {
         let transaction = begin(connection)?;
         for result in results {
             match result.status {
-                SendStatus::Ok => forget(&transaction, result.id)?,
+                SendStatus::Ok => {
+                    transaction.prepare_cached(TAKEN_LATE)?.execute([Id(result.id)])?;
+                    forget(&transaction, result.id)?;
+                }
                 SendStatus::NotFound => {
                     let of = "SELECT user_id FROM encryption_queue WHERE message_id = ?1";
                     for user in transaction.prepare_cached(of)?.query_map([Id(result.id)], |row| row.get(0))? {
@@ -89,7 +102,7 @@ impl Encryption {
                 }
                 SendStatus::LimitReached => {
                     // A broken phone's queue stays full for good.
-                    let release = "UPDATE encryption_queue SET holds_up = NULL WHERE message_id = ?1";
+                    let release = "UPDATE encryption_queue SET holds_up = NULL, attempts = 0 WHERE message_id = ?1 AND holds_up IS NOT NULL";
                     transaction.prepare_cached(release)?.execute([Id(result.id)])?;
                     delay(&transaction, result.id, now_ms)?;
                 }
@@ -139,6 +152,7 @@ fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Res
     let tried = "UPDATE encryption_queue SET attempts = attempts + 1, since_ms = ?2, \
                  wait_ms = min(?4, ?3 << min(attempts, 16)) WHERE message_id = ?1";
     transaction.prepare_cached(tried)?.execute((Id(id), now_ms, RETRY_FIRST_MS, RETRY_MAX_MS))?;
+    transaction.prepare_cached(NOT_GIVEN)?.execute((Id(id), ATTEMPTS_MAX))?;
     let given_up = "DELETE FROM encryption_queue WHERE message_id = ?1 AND attempts >= ?2 AND holds_up IS NULL";
     transaction.prepare_cached(given_up)?.execute((Id(id), ATTEMPTS_MAX))?;
     Ok(())
@@ -146,8 +160,6 @@ fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Res
 
 /// Whether a device message is received for the first time.
 pub fn is_new(transaction: &Transaction<'_>, user: UserId, id: DeviceMessageId) -> Result<bool, EncryptionError> {
-    /// The number of ids kept for deduplication. It exceeds the size of a device's queue on the server.
-    const REMEMBERED: i64 = 4_096;
     let put = "INSERT INTO encryption_received (user_id, message_id) VALUES (?1, ?2) ON CONFLICT DO NOTHING";
     let is_new = transaction.prepare_cached(put)?.execute((Id(user), Id(id)))? > 0;
     let old = "DELETE FROM encryption_received WHERE place <= (SELECT max(place) FROM encryption_received) - ?1";

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// The most pending session requests. Above it the oldest are dropped.
-const REQUESTS_MAX: i64 = 256;
+pub const REQUESTS_MAX: i64 = 256;
 
 /// The effects of a batch of device messages.
 #[derive(Debug, Default)]

@@ -70,7 +70,13 @@ fn read_log(transaction: &Transaction<'_>, group: ConversationId, listed: &[User
         transaction.prepare_cached(held)?.query_row([Id(group)], |row| Ok((row.get(0)?, row.get(1)?))).optional()?;
     let (first, last) = held.unwrap_or_default();
     // If there is a gap between the events already processed and those stored, trust the server's list again.
-    let read = read.filter(|read| (first..=last + 1).contains(&(read + 1)));
+    let has_gap = read.is_some_and(|read| !(first..=last + 1).contains(&(read + 1)));
+    if has_gap {
+        // What was missed may hold a leaving.
+        crate::outbound::end_session(transaction, group)?;
+        transaction.execute("DELETE FROM encryption_members WHERE conversation_id = ?1", [Id(group)])?;
+    }
+    let read = read.filter(|_| !has_gap);
     if read == Some(last) {
         return Ok(());
     }

@@ -10,10 +10,10 @@ use tertulia_shard_map::KeyDeviceId;
 use vodozemac::olm::Account;
 
 use crate::{
-    DeviceAddress, DeviceUpload, Encryption, EncryptionError, EntryKey, KnownDevice,
+    DeviceAddress, DeviceUpload, Encryption, EncryptionError, EntryKey, KnownDevice, RecoveryKey,
     account::upload_of,
     pickle::derive,
-    sql::begin,
+    sql::{Id, begin},
     statements::{Statement, is_removed},
 };
 
@@ -21,6 +21,13 @@ use crate::{
 pub struct RecoveryDevice {
     pub address: DeviceAddress,
     pub(crate) account: Account,
+}
+
+impl RecoveryDevice {
+    /// The id that belongs to a backup's header, as the server has it.
+    pub fn id_of(header: &str) -> KeyDeviceId {
+        KeyDeviceId::of_recovery(digest(&SHA256, header.as_bytes()).as_ref())
+    }
 }
 
 fn account_of(key: &EntryKey) -> Account {
@@ -38,7 +45,7 @@ fn account_of(key: &EntryKey) -> Account {
 impl Encryption {
     /// The recovery device of the backup with this key. `header` is the backup's, as the server has it.
     pub fn recovery_device(&self, header: &str, key: &EntryKey) -> RecoveryDevice {
-        let device = KeyDeviceId::of_recovery(digest(&SHA256, header.as_bytes()).as_ref());
+        let device = RecoveryDevice::id_of(header);
         RecoveryDevice { address: DeviceAddress { user: self.user(), device }, account: account_of(key) }
     }
 
@@ -95,6 +102,39 @@ impl Encryption {
     pub fn lists_other_recovery(&self, connection: &Connection) -> Result<bool, EncryptionError> {
         let Some(listed) = KnownDevice::recovery(connection, self.user())? else { return Ok(false) };
         Ok(self.own_recovery_key(connection)?.is_some_and(|key| key != listed.identity_key))
+    }
+
+    /// Whether this device's backup was replaced, and the user has not accepted this recovery device. Whoever can sign
+    /// in can replace a backup.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn doubts_recovery(&self, connection: &Connection, device: KeyDeviceId) -> Result<bool, EncryptionError> {
+        let doubts = "SELECT 1 FROM encryption_account WHERE backup_id IS NULL AND former_recovery_key IS NOT NULL \
+                      AND accepted_recovery_id IS NOT ?1";
+        Ok(connection.prepare_cached(doubts)?.exists([Id(device)])?)
+    }
+
+    /// Records that the user has made the backup with this recovery device.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn accept_recovery(&self, connection: &Connection, device: KeyDeviceId) -> Result<(), EncryptionError> {
+        connection.execute("UPDATE encryption_account SET accepted_recovery_id = ?1", [Id(device)])?;
+        Ok(())
+    }
+
+    /// Whether this is the secret of the backup that was in use last, and a device has retired that. A keychain can lag
+    /// behind a replacement, and the server can hide one.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn is_retired(&self, connection: &Connection, secret: &RecoveryKey) -> Result<bool, EncryptionError> {
+        let former = "SELECT (SELECT former_backup_id FROM encryption_account)";
+        let former: Option<String> = connection.query_row(former, [], |row| row.get(0))?;
+        let Some(backup) = former else { return Ok(false) };
+        let key = secret.entry_key(&vodozemac::base64_decode(&backup).unwrap_or_default());
+        is_removed(connection, self.user(), &account_of(&EntryKey { backup, key }).curve25519_key().to_base64())
     }
 
     /// Approves the recovery device, and returns what to publish.

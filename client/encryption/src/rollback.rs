@@ -2,11 +2,16 @@
 //! read what they encrypt next.
 //!
 //! The evidence is that the server has messages from this device that the device does not know.
+//!
+//! The server can be restored too. It then lacks device messages and backup entries that it had taken.
 
-use rusqlite::{OptionalExtension, Transaction};
+use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_shard_map::ConversationId;
 
-use crate::{Encryption, EncryptionError, sql::Id};
+use crate::{
+    Encryption, EncryptionError,
+    sql::{Id, begin},
+};
 
 /// Whether this device knows of a message index. An active session records each index used. A rotated session will not
 /// encrypt again, so all its indexes count as known.
@@ -20,6 +25,27 @@ const ALL_OVER: &str = "UPDATE encryption_outbound SET pickle = NULL WHERE pickl
 const ALL_BROKEN: &str = "UPDATE encryption_devices SET is_broken = 1, claimed_at_ms = 0 WHERE state = 1";
 
 impl Encryption {
+    /// Gives the sessions in use again, and uploads all entries again, because the server was restored.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn after_server_restore(&self, connection: &mut Connection, now_ms: i64) -> Result<(), EncryptionError> {
+        let transaction = begin(connection)?;
+        transaction.execute_batch(
+            "UPDATE encryption_users SET looked_at_ms = -abs(looked_at_ms); \
+             UPDATE encryption_inbound SET is_backed_up = 0 WHERE is_backed_up <> 3",
+        )?;
+        let in_use: Vec<(String, Id<ConversationId>)> = transaction
+            .prepare("SELECT session_id, conversation_id FROM encryption_outbound WHERE pickle IS NOT NULL")?
+            .query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?
+            .collect::<Result<_, _>>()?;
+        for (session_id, Id(conversation)) in in_use {
+            transaction.execute("UPDATE encryption_shares SET is_given = 0 WHERE session_id = ?1", [&session_id])?;
+            self.share_session(&transaction, &session_id, conversation, now_ms)?;
+        }
+        Ok(transaction.commit()?)
+    }
+
     /// Checks a message of this device that came from the server. If the device does not know it, all sessions are
     /// replaced.
     pub(crate) fn detect_rollback(

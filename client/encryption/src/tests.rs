@@ -9,6 +9,7 @@ mod groups;
 mod interrupted;
 mod keys;
 mod lies;
+mod limits;
 mod messages;
 mod phone;
 mod recovery;

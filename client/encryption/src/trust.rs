@@ -78,6 +78,7 @@ impl Encryption {
             devices.iter().filter(|it| it.state == DeviceState::Known).map(|it| it.address.device).collect()
         };
         if let Some(recovery) = KnownDevice::recovery(connection, user)?.filter(|it| it.state == DeviceState::Known)
+            && !(user == self.user() && self.doubts_recovery(connection, recovery.address.device)?)
             && self.accepts_recovery(connection, user, &recovery.identity_key)?
         {
             readers.push(recovery.address.device);

@@ -1,9 +1,10 @@
-//! Who cannot read messages that this user has sent: members who had no device to encrypt for, and those who have
-//! requested a session that they are not given.
+//! Who cannot read messages that this user has sent: members who had no device to encrypt for, those who have
+//! requested a session that they are not given, and those who have reported it to the server.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
-use tertulia_client_store::{Message, heirs, membership};
+use tertulia_client_store::{Message, heirs, membership, ranges_over};
 use tertulia_shard_map::UserId;
+use tertulia_wire::client::Readability;
 
 use crate::{Encryption, EncryptionError, sql::Id};
 
@@ -22,13 +23,15 @@ pub fn note(transaction: &Transaction<'_>, session_id: &str, user: UserId, befor
     Ok(())
 }
 
-/// Records which of these users have no device with the session, and that the others can read from this index on.
+/// Records which of these users have no device with the session, and that the others can read from this index on. A
+/// session that the server has refused does not count.
 pub fn note_readers(
     transaction: &Transaction<'_>,
     (session_id, index): (&str, u32),
     users: impl Iterator<Item = UserId>,
 ) -> Result<(), EncryptionError> {
-    let state = "SELECT EXISTS (SELECT 1 FROM encryption_shares WHERE session_id = ?1 AND user_id = ?2 AND is_given), \
+    let state = "SELECT EXISTS (SELECT 1 FROM encryption_shares WHERE session_id = ?1 AND user_id = ?2 AND is_given \
+                     AND device_id NOT IN (SELECT device_id FROM encryption_queue WHERE gives = ?1 AND user_id = ?2 AND holds_up IS NULL)), \
                  coalesce((SELECT before_index FROM encryption_unreadable WHERE session_id = ?1 AND user_id = ?2), 0)";
     let mut state = transaction.prepare_cached(state)?;
     for user in users {
@@ -70,6 +73,11 @@ impl Encryption {
             .prepare_cached(users)?
             .query_map((session_id, index), |row| row.get(0).map(|Id(user)| user))?
             .collect::<Result<_, _>>()?;
+        for range in ranges_over(connection, message)? {
+            users.retain(|user| *user != range.reader_id);
+            users.extend((range.state == Readability::Unreadable).then_some(range.reader_id));
+        }
+        users.sort_unstable();
         if !users.is_empty() {
             let changed = membership(connection, message.conversation, seq)?;
             users.retain(|user| changed.iter().all(|(other, joins)| other != user || *joins && heirs.contains(user)));

@@ -87,6 +87,7 @@ pub struct Engine {
     pub(crate) level: Level,
     /// The cluster's policy, from the last `welcome`.
     pub(crate) encryption: EncryptionPolicy,
+    pub(crate) welcomed_at_ms: Option<i64>,
     pub(crate) permissions: Option<Permissions>,
     /// Whether key exchange or push registration is in progress. A background flush waits for it.
     keys_underway: bool,
@@ -129,6 +130,7 @@ impl Engine {
             has_app_rules: false,
             level: Level::ZERO,
             encryption: EncryptionPolicy::Unset,
+            welcomed_at_ms: None,
             permissions: None,
             keys_underway: false,
             windows,
@@ -143,6 +145,11 @@ impl Engine {
 
     pub const fn user(&self) -> UserId {
         self.user
+    }
+
+    /// The server's time in its last `welcome`.
+    pub const fn welcomed_at_ms(&self) -> Option<i64> {
+        self.welcomed_at_ms
     }
 
     /// The permissions that the server sent in its last `welcome`.

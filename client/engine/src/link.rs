@@ -269,6 +269,8 @@ impl Engine {
                 self.watch_again(step);
                 self.level = welcome.level.unwrap_or_default();
                 self.has_app_rules = welcome.level >= Some(APP_RULES);
+                #[cfg(feature = "v0_6")]
+                self.welcomed_at_ms.clone_from(&welcome.now_ms);
                 self.encryption = welcome.encryption_policy();
                 step.changes.push(Change::EncryptionPolicy(self.encryption));
                 if self.level >= REQUIRED_ENCRYPTION {

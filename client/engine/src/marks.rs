@@ -116,6 +116,11 @@ impl Window {
 }
 
 impl Engine {
+    /// The highest [`Input::Seen`](crate::Input::Seen) of a conversation that is known.
+    pub fn seen_in(&self, conversation: ConversationId) -> Option<Seq> {
+        self.windows.get(&conversation).map(|it| it.seen)
+    }
+
     pub(crate) fn seen(&mut self, conversation: ConversationId, seq: Seq) {
         if let Some(window) = self.windows.get_mut(&conversation) {
             window.seen = window.seen.max(seq);

@@ -61,7 +61,7 @@ impl Payload {
     }
 
     /// The command, if it has plain text that can be encrypted. Files that were uploaded in plain cannot be.
-    fn plain_text(&self) -> Option<&Command> {
+    pub fn plain_text(&self) -> Option<&Command> {
         let Self::Ready(command) = self else { return None };
         let (content, attachments) = match &**command {
             Command::Send(it) => (&it.content, &it.attachments),
@@ -104,6 +104,8 @@ struct ConversationQueue {
 #[derive(Debug, Clone, Default)]
 pub struct Outbox {
     entries: BTreeMap<Order, Entry>,
+    /// The `temp_id`s of plain texts whose conversations have become encrypted.
+    to_encrypt: BTreeSet<String>,
     queues: BTreeMap<ConversationId, ConversationQueue>,
     /// The conversations whose oldest command can be sent now.
     ready: BTreeSet<(Order, ConversationId)>,
@@ -117,6 +119,11 @@ pub struct Outbox {
 }
 
 impl Outbox {
+    pub fn encrypt_queued(&mut self, conversation: ConversationId) {
+        let commands = self.entries.values().map(|it| &it.command).filter(|it| it.conversation == conversation);
+        self.to_encrypt.extend(commands.filter(|it| it.payload.plain_text().is_some()).map(|it| it.temp_id.clone()));
+    }
+
     pub fn load(entries: Vec<LoadedEntry>) -> Self {
         let mut outbox = Self::default();
         for LoadedEntry { command, attempts } in entries {
@@ -326,12 +333,16 @@ impl Engine {
 
     pub(crate) fn send_due_commands(&mut self, step: &mut Step<'_>) {
         self.outbox.wake(step.now);
+        if self.outbox.entries.is_empty() {
+            self.outbox.to_encrypt.clear();
+        }
         while self.has_room()
             && self.outbox.sent < SENT_MAX
             && let Some(&(order, conversation)) = self.outbox.ready.iter().find(|it| self.may_send(it.0, it.1))
         {
-            if self.requires_encryption(conversation)
-                && let Some(Entry { command, .. }) = self.outbox.entries.get_mut(&order)
+            let is_required = self.requires_encryption(conversation);
+            if let Some(Entry { command, .. }) = self.outbox.entries.get_mut(&order)
+                && (self.outbox.to_encrypt.remove(&command.temp_id) || is_required)
                 && let Some(plain) = command.payload.plain_text()
             {
                 command.payload = Payload::unsealed(plain);

@@ -33,11 +33,14 @@ impl KnownRules {
         self.0.get(&conversation).map(|(_, rules)| *rules).unwrap_or_default()
     }
 
-    fn learn(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
+    /// Returns whether they are new.
+    fn learn(&mut self, conversation: ConversationId, settings: &ConversationSettings) -> bool {
         let known = self.0.entry(conversation).or_default();
-        if known.0 < settings.seq {
+        let is_new = known.0 < settings.seq;
+        if is_new {
             *known = (settings.seq, SendingRules::of(settings));
         }
+        is_new
     }
 }
 
@@ -46,11 +49,14 @@ impl Engine {
     pub(crate) fn learn_rules(&mut self, changes: &[Change]) {
         for change in changes {
             match change {
-                Change::Settings { conversation, settings } => self.rules.learn(*conversation, settings),
+                Change::Settings { conversation, settings } => self.learn_settings(*conversation, settings),
                 Change::Take(taken) if taken.place == WindowEnd::After => {
                     for event in &taken.events {
                         if let Some(settings) = &event.settings {
-                            self.rules.learn(taken.conversation, settings);
+                            self.learn_settings(taken.conversation, settings);
+                        }
+                        if event.ciphertext.is_some() && event.sender_id != self.user {
+                            self.encryption_began(taken.conversation);
                         }
                         // Slow mode may no longer apply to the user. If it does, the server says so again.
                         if matches!(
@@ -64,6 +70,22 @@ impl Engine {
                 Change::ForgetRows => self.rules = KnownRules::default(),
                 _ => {}
             }
+        }
+    }
+
+    fn learn_settings(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
+        if self.rules.learn(conversation, settings) {
+            #[cfg(feature = "v0_5")]
+            if settings.encryption_on {
+                self.encryption_began(conversation);
+            }
+        }
+    }
+
+    /// The store encrypts what is written from now on. This does the same for what waits.
+    fn encryption_began(&mut self, conversation: ConversationId) {
+        if self.rules.of(conversation).encryption.or(self.encryption) != EncryptionPolicy::Never {
+            self.outbox.encrypt_queued(conversation);
         }
     }
 

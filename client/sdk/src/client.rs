@@ -273,13 +273,34 @@ impl Client {
         self.0.requests.send_input(Input::WantsOlder(conversation));
     }
 
-    /// Marks all events up to `seq` as read. Messages that wait for their keys can stay unread, so call it again when the
-    /// conversation changes.
+    /// Marks the stored events up to `seq` as read, for a program without a screen. Messages that cannot be decrypted,
+    /// or are not stored yet, can stay unread. So call it again when the conversation changes.
     ///
     /// # Errors
     /// If the database cannot be written.
     pub fn see(&self, conversation: ConversationId, seq: Seq) -> Result<(), ClientError> {
-        self.write(|answer| Request::See { conversation, seq, answer })?
+        self.see_range(conversation, Seq::ZERO..=seq)
+    }
+
+    /// Reports the events that are on screen, after each drawing and scrolling. The read mark follows, but stops before
+    /// a message with a timer that was never on screen.
+    ///
+    /// # Errors
+    /// If the database cannot be written.
+    pub fn see_range(
+        &self,
+        conversation: ConversationId,
+        shown: std::ops::RangeInclusive<Seq>,
+    ) -> Result<(), ClientError> {
+        self.write(|answer| Request::See { conversation, seen: driver::Seen::Range(shown), answer })?
+    }
+
+    /// Marks everything as read because the user asks for it: also what they have not seen, or cannot read.
+    ///
+    /// # Errors
+    /// If the database cannot be written.
+    pub fn mark_as_read(&self, conversation: ConversationId) -> Result<(), ClientError> {
+        self.write(|answer| Request::See { conversation, seen: driver::Seen::All, answer })?
     }
 
     /// Starts or stops the typing indicator. Repeat it every few seconds while the user types.

@@ -25,10 +25,9 @@ use std::{
 use futures_util::FutureExt as _;
 use rustls::ClientConfig;
 use tertulia_client_engine::{
-    Connection, Effect, Engine, Input, Loaded, Moment, Notice, RequestFailure, Settings, Ticket,
+    Change, Connection, Effect, Engine, Input, Loaded, Moment, Notice, RequestFailure, Settings, Ticket,
 };
 use tertulia_client_store::{Store, StoreError, Touched};
-use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::client::{ClientInfo, Command, Reply};
 use tokio::{
     sync::mpsc::{self, UnboundedReceiver},
@@ -41,12 +40,14 @@ use crate::{
     backoff::FailureBackoff,
     changes::{Announcer, ClientEvent},
     client::{ClientError, TokenSource},
+    clock::ServerClock,
     encryption::{Encrypter, TaskResult},
     fault,
     live::Live,
     socket::{self, Events, Generation, SocketEvent},
 };
 
+pub use reading::Seen;
 pub use requests::{Request, Requests};
 
 /// The most inputs handled in one turn, and so in one transaction.
@@ -88,13 +89,15 @@ pub fn start(
     announcer: Announcer,
 ) -> Result<(Requests, JoinHandle<()>), ClientError> {
     // Erase expired messages before the app can read them. If this fails, the thread retries.
-    let _ = timers::run(&mut store);
+    let mut clock = ServerClock::new(store.clock()?);
+    let _ = timers::run(&mut store, clock.now_ms());
+    store.encrypt_queued_texts()?;
     let loaded = store.reads().load()?;
     let (sender, mut requests) = mpsc::unbounded_channel();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let thread = thread::Builder::new().name("tertulia-client".into()).spawn(move || {
         runtime.block_on(async {
-            let mut driver = Driver::new(store, setup, loaded, tokens, encrypter, announcer);
+            let mut driver = Driver::new(store, setup, loaded, tokens, encrypter, announcer, clock);
             // It is safe to continue after a panic, because the interrupted turn's transaction is rolled back.
             while let Err(panic) = AssertUnwindSafe(driver.run(&mut requests)).catch_unwind().await {
                 driver.recover_from_panic(&*panic);
@@ -139,8 +142,8 @@ struct Driver {
     touched: Touched,
     /// Whether encryption or push registration is in progress, as last reported to the engine.
     keys_underway: bool,
-    /// Read marks that wait until it is known whether the user has a backup.
-    held_marks: HashMap<ConversationId, Seq>,
+    reading: reading::Reading,
+    clock: ServerClock,
 }
 
 fn settings(setup: &Setup, starts: u64) -> Settings {
@@ -155,6 +158,7 @@ impl Driver {
         tokens: Arc<dyn TokenSource>,
         encrypter: Encrypter,
         announcer: Announcer,
+        clock: ServerClock,
     ) -> Self {
         let (events, socket_events) = socket::events();
         let next_router = (setup.seed % setup.routers.len().max(1) as u64) as usize;
@@ -186,7 +190,8 @@ impl Driver {
             in_flight: HashMap::new(),
             touched: Touched::default(),
             keys_underway: false,
-            held_marks: HashMap::new(),
+            reading: reading::Reading::default(),
+            clock,
         }
     }
 
@@ -238,7 +243,7 @@ impl Driver {
         }
         let engine = self.engine.wakes_at().map(|at| self.began + Duration::from_millis(at.as_ms()));
         let keys = self.encrypter.wakes_in(&mut self.store).map(|wait| Instant::now() + wait);
-        engine.into_iter().chain(keys).min()
+        engine.into_iter().chain(keys).chain(self.reading.retry_at).min()
     }
 
     fn woken(&mut self, effects: &mut Vec<Effect>) {
@@ -272,8 +277,9 @@ impl Driver {
             }
             let (sealed, touched) = self.encrypter.take();
             inputs.extend(sealed);
-            inputs.extend(self.release_marks());
+            touched.conversations.iter().for_each(|it| self.reading.changed(*it));
             self.touched.merge(touched);
+            inputs.extend(self.advance_reading());
             // Before the app is suspended, the engine waits for pending work on encryption keys. Report a pending push
             // registration as such work, so that the engine waits for it too.
             let keys_underway = self.encrypter.is_underway() || !self.registrar.task.is_empty();
@@ -304,6 +310,7 @@ impl Driver {
     }
 
     async fn end(&mut self) {
+        self.keep_clock(None);
         self.frames = None;
         // Give the connection a moment to send its close frame.
         let goodbye = async { while self.connections.join_next().await.is_some() {} };
@@ -333,6 +340,10 @@ impl Driver {
                 Err(error) => return self.recover(&error),
             }
             self.encrypter.observe(&changes);
+            if changes.contains(&Change::ForgetRows) {
+                self.reading.forget_shown();
+                self.encrypter.server_restored();
+            }
             // Decrypt before the app is notified of new messages.
             if let Err(error) = self.encrypter.decrypt(&mut self.store) {
                 self.keys_failed(&error);
@@ -377,6 +388,7 @@ impl Driver {
         }
         let touched = std::mem::take(&mut self.touched);
         for conversation in touched.conversations {
+            self.reading.changed(conversation);
             self.announcer.notify(ClientEvent::Conversation(conversation));
         }
         if touched.list {
@@ -401,7 +413,11 @@ impl Driver {
     fn notify(&mut self, notice: Notice) {
         let event = match notice {
             Notice::Connection(connection) => {
-                self.connection = connection;
+                let was_online = std::mem::replace(&mut self.connection, connection) == Connection::Online;
+                self.reading.connection_changed();
+                if was_online || connection == Connection::Online {
+                    self.keep_clock(self.engine.welcomed_at_ms().filter(|_| !was_online));
+                }
                 if connection == Connection::Online {
                     self.setup.problem.set(None);
                     self.setup.live.state().permissions = self.engine.permissions();
@@ -428,6 +444,7 @@ impl Driver {
                 ClientEvent::Conversation(conversation)
             }
             Notice::Presence(presence) => ClientEvent::Presence(presence),
+            Notice::Answered { ticket: reading::TICKET, answer } => return self.report_answered(answer),
             Notice::Answered { ticket, answer } if Encrypter::owns_ticket(ticket) => {
                 return self.encrypter.answered(ticket, answer);
             }

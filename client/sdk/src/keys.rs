@@ -9,13 +9,13 @@ use tertulia_shard_map::{ConversationId, DirectPair, KeyDeviceId, UserId};
 use crate::{
     Client, ClientError,
     driver::Request,
-    encryption::{Answer, Encrypter, KeysRequest},
+    encryption::{Answer, BackupSecret, Encrypter, KeysRequest, RestError, Server},
 };
 
 /// The timeout of a call that needs the server.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Creating and restoring a backup get longer, because it can have many pages.
-const BACKUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+pub const BACKUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 impl Client {
     pub(crate) fn keys<T>(
@@ -40,6 +40,18 @@ impl Client {
         self.keys(SERVER_TIMEOUT, |answer| {
             KeysRequest::Run(Box::new(move |keys, store| drop(answer.send(work(keys, store)))))
         })
+    }
+
+    /// Makes a request of the encryption's API on the current connection.
+    pub(crate) fn with_key_server<T, F>(
+        &self,
+        request: impl FnOnce(Server) -> F + Send + 'static,
+    ) -> Result<T, ClientError>
+    where
+        T: Send + 'static,
+        F: Future<Output = Result<T, RestError>> + Send + 'static,
+    {
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Run(Box::new(move |keys, _| keys.request(answer, request))))
     }
 
     /// Turns encryption of this conversation's texts and [files](Self::send_files) on or off. They are encrypted for
@@ -137,7 +149,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn create_backup(&self) -> Result<RecoveryKey, ClientError> {
-        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { answer })
+        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { secret: BackupSecret::RecoveryKey, answer })
     }
 
     /// Whether the server has a backup for this user, which [`create_backup`](Self::create_backup) would replace.

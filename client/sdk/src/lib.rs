@@ -34,6 +34,8 @@ mod encryption;
 mod fault;
 mod keys;
 mod live;
+mod recovery;
+mod removal;
 mod socket;
 #[cfg(test)]
 mod tests;
@@ -44,6 +46,8 @@ pub use changes::{Changes, ClientEvent};
 pub use client::{ASK_LIMIT, Client, ClientError, GroupMember, Options, TokenSource};
 pub use client::{DeviceRegistration, FILE_BYTES_MAX, MessageFile, StreamWriter, THUMBNAIL_BYTES_MAX, Upload};
 pub use live::Signals;
+pub use recovery::BackupReplacement;
+pub use removal::DeviceRemoval;
 pub use tertulia_client_encryption::{
     Authorship, DeviceAddress, DeviceState, EncryptionError, FilePart, KnownDevice, NewFile, NewThumbnail, NotTheSame,
     PickleKey, RecoveryKey, RecoveryKeyError, SafetyNumber, Tampered, Verification,

@@ -73,7 +73,7 @@ impl Client {
     }
 
     /// Returns the members who cannot read an encrypted message of the user's: they had no device with keys, or a new one
-    /// lacks the key. Offer to send its text again. Ask again after
+    /// lacks the key. Offer to [send it again](Self::send_again). Ask again after
     /// [`ClientEvent::Conversation`](crate::ClientEvent::Conversation).
     ///
     /// # Errors

@@ -3,7 +3,7 @@
 //! A message that has disappeared keeps its row, without content and with `deleted_at_ms`, so that the held range has no
 //! gap.
 
-use rusqlite::{Transaction, TransactionBehavior, named_params};
+use rusqlite::{OptionalExtension, Transaction, TransactionBehavior, named_params};
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{Event, Timer, TimerStart};
 
@@ -76,7 +76,33 @@ pub fn timer_of(column: i64) -> Timer {
     Timer { after_s: u32::try_from(column.unsigned_abs()).unwrap_or(u32::MAX), from }
 }
 
+/// What a device knows of the server's time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StoredClock {
+    /// The server's time minus the device's.
+    pub offset_ms: i64,
+    /// A time that the server has passed.
+    pub at_ms: i64,
+}
+
 impl Store {
+    /// `None` until a server has sent its time.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn clock(&self) -> Result<Option<StoredClock>, StoreError> {
+        let sql = "SELECT clock_offset_ms, clock_at_ms FROM sync_state WHERE clock_at_ms IS NOT NULL";
+        let read = |row: &rusqlite::Row<'_>| Ok(StoredClock { offset_ms: row.get(0)?, at_ms: row.get(1)? });
+        Ok(self.connection.query_row(sql, [], read).optional()?)
+    }
+
+    /// # Errors
+    /// If the disk is full or fails.
+    pub fn set_clock(&mut self, clock: StoredClock) -> Result<(), StoreError> {
+        let sql = "UPDATE sync_state SET clock_offset_ms = ?1, clock_at_ms = ?2";
+        Ok(self.connection.execute(sql, (clock.offset_ms, clock.at_ms)).map(drop)?)
+    }
+
     /// When [`disappear`](Self::disappear) has something to do next, in milliseconds since 1970.
     ///
     /// # Errors

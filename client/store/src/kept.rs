@@ -46,6 +46,8 @@ impl Store {
                 let reason = format!("`cleared_seq`: expected at most the newest `seq`, {newest}, got {seq}");
                 return Err(EnqueueError::Invalid(ErrorReply::new(ErrorCode::BadRequest, reason)));
             }
+            // Clearing marks as read.
+            crate::unreadable::report_passed(&transaction, conversation, seq)?;
             removal::clear(&transaction, conversation, seq)?;
         }
         if let Some(draft) = &mut keep.change.draft {

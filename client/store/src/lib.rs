@@ -25,6 +25,7 @@ mod outbox;
 mod policy;
 mod push;
 mod query;
+mod reading;
 mod removal;
 mod schema;
 mod search;
@@ -32,6 +33,7 @@ mod sql;
 #[cfg(test)]
 mod tests;
 mod unread;
+mod unreadable;
 
 use std::{path::Path, time::Duration};
 
@@ -39,16 +41,18 @@ use rusqlite::{Connection, OpenFlags};
 use tertulia_shard_map::UserId;
 
 pub use commit::Touched;
+pub use disappear::StoredClock;
 pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Uploaded, Uploading};
 pub use membership::{heirs, membership};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
 pub use outbox::{Draft, EnqueueError, FailedCommand, OUTBOX_MAX, is_encrypted_file, keep_sealed, remember_encrypted};
 pub use push::{PushChange, PushStatus};
 pub use query::{ConversationSummary, PAGE_MAX};
+pub use reading::{MissingKeys, Shown};
 pub use search::Hit;
 pub use sql::Id;
 pub use tertulia_wire::ENCRYPTED_FILE_TYPE;
-pub use unread::MissingKeys;
+pub use unreadable::{HeldMark, QueuedReport, ranges_over};
 
 /// How long a statement waits for another process's, or another connection's, lock.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);

@@ -11,7 +11,8 @@ use crate::{
 };
 
 const CONVERSATIONS: &str = "SELECT conversation_id, peer_id, joined_seq, left_seq IS NULL, last_seq, last_at_ms, first_seq, held_seq, \
-    said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq, \
+    said_delivered_seq, said_read_seq, min(seen_seq, coalesce(held_mark_seq, seen_seq)), \
+    told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq, \
     cleared_seq, deleted_seq, coalesce(settings ->> 'slow_mode_s', 0) > 0, \
     iif(settings ->> 'encrypted' IS 1, 'required', coalesce(settings ->> 'encryption', 'unset')) \
     FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1 OR cleared_seq > 0";
@@ -58,7 +59,7 @@ impl Reads<'_> {
         Ok(Loaded { user: self.user, rev: Rev::from(rev), rereads, conversations, outbox: self.outbox()?, profiles })
     }
 
-    fn outbox(self) -> Result<Vec<LoadedEntry>, StoreError> {
+    pub(crate) fn outbox(self) -> Result<Vec<LoadedEntry>, StoreError> {
         let mut statement = self.connection.prepare_cached(OUTBOX)?;
         let mut rows = statement.query([])?;
         let mut entries = Vec::new();

@@ -240,7 +240,7 @@ pub const FAILED: i64 = 3;
 /// The columns that [`Message::read`] needs. The query must join `messages m`, `conversations c` and `outbox o`.
 pub const COLUMNS: &str = "m.message_id, m.conversation_id, m.seq, m.event_id, m.kind, m.sender_id, m.temp_id, m.created_at_ms, \
     m.status, m.content, m.decrypt_state, m.reply_to, m.edited_at_ms, m.deleted_at_ms, m.target_id, m.extra, \
-    c.others_delivered_seq, c.others_read_seq, o.error, m.timer_s, \
+    c.others_delivered_seq, c.others_read_seq, c.kept ->> 'unreadable' AS unreadable, o.error, m.timer_s, \
     m.message_no, m.silent, coalesce(m.seq < c.newcomer_seq, 0) AS before_joining, \
     CASE WHEN m.timer_state IS NOT 1 THEN m.disappears_at_ms END AS disappears_at_ms";
 
@@ -251,15 +251,17 @@ impl Message {
         let (delivered, read): (Option<Count>, Option<Count>) =
             (row.get("others_delivered_seq")?, row.get("others_read_seq")?);
         let reached = |mark: Option<Count>| seq.zip(mark).is_some_and(|(seq, mark)| seq.0 <= mark.0);
+        let Id(sender) = row.get::<_, Id<UserId>>("sender_id")?;
+        let unreadable = crate::unreadable::ranges_in(row.get_ref("unreadable")?.as_str_or_null()?);
+        let is_unreadable = seq.is_some_and(|seq| unreadable.iter().any(|it| it.covers(sender, seq.into())));
         let status = match row.get("status")? {
             PENDING => MessageStatus::Pending,
             FAILED => MessageStatus::Failed,
-            _ if reached(read) => MessageStatus::Read,
+            _ if reached(read) && !is_unreadable => MessageStatus::Read,
             _ if reached(delivered) => MessageStatus::Delivered,
             _ => MessageStatus::Sent,
         };
         let id = |column| row.get::<_, Option<Id<EventId>>>(column).map(|id| id.map(|Id(id)| id));
-        let Id(sender) = row.get::<_, Id<UserId>>("sender_id")?;
         let content = Content {
             text: row.get("content")?,
             reply_to: id("reply_to")?,

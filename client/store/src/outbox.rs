@@ -263,19 +263,20 @@ impl Store {
         Ok(Some(touched))
     }
 
-    /// Marks the conversation as read up to this event.
+    /// Marks the plain texts in the outbox for encryption, where it has been turned on since they were written.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn see(&mut self, conversation: ConversationId, seq: tertulia_shard_map::Seq) -> Result<bool, StoreError> {
-        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let seen = "UPDATE conversations SET seen_seq = ?2 WHERE conversation_id = ?1 AND seen_seq < ?2";
-        let is_new = transaction.prepare_cached(seen)?.execute((Id(conversation), Count(seq.get())))? > 0;
-        if is_new {
-            crate::unread::read_to_stored(&transaction, conversation, seq)?;
+    pub fn encrypt_queued_texts(&mut self) -> Result<(), StoreError> {
+        for entry in self.reads().outbox()? {
+            let OutboxCommand { order, conversation, payload, .. } = entry.command;
+            if payload.plain_text().is_some() && self.reads().encrypts(conversation)? {
+                let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+                unseal(&transaction, order)?;
+                transaction.commit()?;
+            }
         }
-        transaction.commit()?;
-        Ok(is_new)
+        Ok(())
     }
 }
 

@@ -7,7 +7,7 @@ use tertulia_wire::words::folded;
 use crate::{BUSY_TIMEOUT, StoreError, sql::Id};
 
 /// The migration at index N upgrades a file from version N to N + 1. Released migrations never change.
-pub const MIGRATIONS: [&str; 10] = [
+pub const MIGRATIONS: [&str; 11] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
@@ -18,6 +18,7 @@ pub const MIGRATIONS: [&str; 10] = [
     include_str!("../migrations/8.sql"),
     include_str!("../migrations/9.sql"),
     include_str!("../migrations/10.sql"),
+    include_str!("../migrations/11.sql"),
 ];
 
 /// Applies the settings that every connection needs.

@@ -24,7 +24,7 @@ const EXCERPT_BEFORE: usize = 4;
 /// The subquery picks the newest matches by rowid, so that only those messages are read.
 const FOUND: &str = "SELECT m.message_id, m.conversation_id, m.seq, m.event_id, m.kind, m.sender_id, m.temp_id, m.created_at_ms, \
         m.status, m.content, m.decrypt_state, m.reply_to, m.edited_at_ms, m.deleted_at_ms, m.target_id, m.extra, \
-        c.others_delivered_seq, c.others_read_seq, NULL AS error, m.timer_s, \
+        c.others_delivered_seq, c.others_read_seq, c.kept ->> 'unreadable' AS unreadable, NULL AS error, m.timer_s, \
         m.message_no, m.silent, coalesce(m.seq < c.newcomer_seq, 0) AS before_joining, \
         CASE WHEN m.timer_state IS NOT 1 THEN m.disappears_at_ms END AS disappears_at_ms \
     FROM messages m LEFT JOIN conversations c ON c.conversation_id = m.conversation_id \

@@ -7,10 +7,7 @@ use rusqlite::Connection;
 use tertulia_shard_map::{ConversationId, MessageNo, Seq, UserId};
 use tertulia_wire::client::{ClientEventKind, Event};
 
-use crate::{
-    Reads, StoreError,
-    sql::{Count, Id, count},
-};
+use crate::sql::{Count, Id, count};
 
 const READ: &str = "UPDATE conversations SET read_seq = ?2, read_message_no = max(read_message_no, ?3 + ( \
         SELECT count(DISTINCT message_no) FROM messages WHERE conversation_id = ?1 AND seq > ?2 AND message_no > ?3 \
@@ -42,41 +39,4 @@ pub fn count_own(connection: &Connection, user: UserId, events: &[Event]) -> rus
     }
     let written = own().rfind(|event| event.is_reading());
     written.map_or(Ok(()), |event| read_to(connection, event.conversation_id, event.seq, event.message_no))
-}
-
-/// What to expect of the keys that this device lacks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MissingKeys {
-    /// The user has a backup that this device has not opened.
-    MayBeRestored,
-    MayNeverCome,
-}
-
-impl Reads<'_> {
-    /// How far the mark may move if the user was shown the events up to `shown`.
-    ///
-    /// It stops before messages that wait for the backup. It passes them for a later one that was read, unless that would
-    /// start their timer. A key that may never come stops it only for such a timer, and only until a later message was read.
-    ///
-    /// # Errors
-    /// If the database fails.
-    pub fn readable_to(self, id: ConversationId, shown: Seq, keys: MissingKeys) -> Result<Seq, StoreError> {
-        let unread = "SELECT seq, decrypt_state IN (1, 3), timer_state IS 1 FROM messages \
-                      WHERE conversation_id = ?1 AND seq <= ?2 AND kind = 1 AND NOT silent AND sender_id <> ?3 \
-                      AND seq > (SELECT read_seq FROM conversations WHERE conversation_id = ?1) ORDER BY seq";
-        let mut unread = self.connection.prepare_cached(unread)?;
-        let mut unread = unread.query((Id(id), count(shown), Id(self.user)))?;
-        let (mut newest_read, mut is_held) = (Seq::default(), false);
-        while let Some(row) = unread.next()? {
-            let (lacks_key, has_timer): (bool, bool) = (row.get(1)?, row.get(2)?);
-            let awaits_backup = lacks_key && keys == MissingKeys::MayBeRestored;
-            is_held = awaits_backup || lacks_key && has_timer;
-            if !is_held {
-                newest_read = row.get::<_, Count>(0)?.into();
-            } else if awaits_backup && has_timer {
-                break;
-            }
-        }
-        Ok(if is_held { newest_read } else { shown })
-    }
 }

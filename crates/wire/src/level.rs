@@ -121,3 +121,6 @@ pub const SCREENS: Level = Level::new(19);
 
 /// The level at which messages keep counts of their reactions and replies, and the server keeps the rules of reactions and polls.
 pub const COUNTS: Level = Level::new(19);
+
+/// The level of `unreadable` in kept states, and at which a device with keys has its sign-in.
+pub const READING: Level = Level::new(19);

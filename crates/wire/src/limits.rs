@@ -195,6 +195,10 @@ client_limits! {
     INVITATION_CODE_BYTES: usize = 128;
     /// Most threads in a `thread:list`, and most read marks in a conversation's `threads_read`.
     THREADS_MAX: usize = 50;
+    /// Most ranges in a kept state's `unreadable`. Above it the oldest are dropped.
+    UNREADABLE_MAX: usize = 64;
+    /// Most of these for one reader and one sender. Above it the oldest are joined.
+    UNREADABLE_OF_PAIR_MAX: usize = 8;
     /// How many of the newest events `thread:list` scans for replies.
     THREADS_EVENTS_MAX: u32 = 10_000;
     /// Most pending and failed scheduled messages of one user.

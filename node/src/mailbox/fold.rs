@@ -391,6 +391,9 @@ pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
     let before = fields.kept.clone().unwrap_or_default();
     let mut kept = before.clone();
     kept.apply(&change, &keep.threads_read);
+    if let Some(range) = &keep.unreadable {
+        range.apply_to(&mut kept.unreadable);
+    }
     // Cap the cleared position of a former member. The node that owns the conversation checks it only for current ones.
     kept.cleared_seq = kept.cleared_seq.min(row.left_seq.unwrap_or(kept.cleared_seq));
     if kept != before {

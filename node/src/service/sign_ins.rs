@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use super::relayed::CommandCaller;
 use crate::{
     mailbox::{SignOutJob, SignOutTarget},
-    store::StoredDevice,
+    store::{ServedUser, StoredDevice},
 };
 
 /// How long a command waits for the mailboxes. The router then retries it.
@@ -31,7 +31,8 @@ impl CommandCaller {
 
     pub(super) async fn sign_out(&self, command: &SignOut) -> Result<Reply, Refusal> {
         let RelayOrigin { at_ms, sign_in: caller } = self.origin;
-        let known = self.known_sign_ins().await?.known_at(self.origin);
+        let mut known = self.known_sign_ins().await?.known_at(self.origin);
+        known.extend(self.key_sign_ins().await?);
         let target = target(command, caller, known)?;
         let (shared, place) = (&self.shared, (self.slot, self.serving.epoch, self.serving.store));
         let committed = shared.mailboxes.sign_out(place, self.user, SignOutJob { at_ms, caller, target });
@@ -43,6 +44,15 @@ impl CommandCaller {
             Answer::Refused(refusal) => Err(refusal),
             _ => Err(Refusal::Internal),
         }
+    }
+
+    /// The sign-ins of the user's devices with keys, which may be offline and get no notifications. Those that began
+    /// after the command are left out, so that a retry ends no later one.
+    async fn key_sign_ins(&self) -> Result<impl Iterator<Item = SignIn> + use<>, Refusal> {
+        let Self { ref shared, user, slot, serving, origin, .. } = *self;
+        let found = shared.store(serving)?.key_devices(&[ServedUser { slot, epoch: serving.epoch, user }]).await;
+        let sign_ins = found.map_err(|error| shared.refusal(&error))?.into_iter().filter_map(|it| it.sign_in.value());
+        Ok(sign_ins.filter(move |it| it.began_at_ms.is_none_or(|began| began <= origin.at_ms)))
     }
 
     async fn known_sign_ins(&self) -> Result<KnownSignIns, Refusal> {

@@ -9,12 +9,13 @@ use super::{
     Store, StoreError, column, counter,
     meter::Query,
     of_users::{ServedUser, USER_COLUMNS, of_users},
+    record::open,
     user_column, user_from,
 };
 
 /// Reads a user's active devices by the primary key's (slot, user_id).
 pub(super) const DEVICES: &str = of_users!(
-    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids) \
+    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in \
      FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id AND d.state = 1"
 );
 /// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
@@ -144,6 +145,7 @@ fn device(user: UserId, row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError
         signing_key: row.try_get(5)?,
         signature: row.try_get(6)?,
         one_time_keys: u32::try_from(row.try_get::<_, i32>(7)?).unwrap_or(0),
+        sign_in: open(row, 8)?,
     }))
 }
 

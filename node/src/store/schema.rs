@@ -41,6 +41,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V31__fewer_plans"
     "V32__marks_need_a_device"
     "V33__counts"
+    "V34__key_device_sign_in"
 );
 
 macro_rules! functions {
@@ -234,6 +235,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (33, "9c061021a0ef1fc5"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (34, "f14550dbf9518543"), "the hash may change only with the number");
     }
 }

@@ -377,9 +377,10 @@ pub(super) fn join(caller: &Caller, command: JoinConversation) -> Result<Planned
 
 pub(super) fn keep(caller: &Caller, command: KeepConversation) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let KeepConversation { conversation_id: conversation, change, threads_read } = command;
+    let KeepConversation { conversation_id: conversation, change, threads_read, unreadable } = command;
+    unreadable.map(|it| it.other_than(caller.user)).transpose()?;
     let keep =
-        Keep { user: caller.user, conversation, origin: caller.session, change: Open::new(change), threads_read };
+        Keep { origin: caller.session, threads_read, unreadable, ..Keep::new(caller.user, conversation, change) };
     Ok(Planned::Ordered(Ordered::Keep(Box::new(keep))))
 }
 

@@ -6,11 +6,11 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
-    client::{EncryptionPolicy, Invitation, Kept, KeptChange, WhoAddsMe},
+    client::{EncryptionPolicy, Invitation, Kept, KeptChange, Readability, UnreadableRange, WhoAddsMe},
     cluster::{
-        Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, LIST_ITEMS_MAX, Mark, Mute,
-        OPEN_FIELDS, ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
-        ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
+        Action, Answer, Append, Appended, Authority, BlocksRead, Call, ConversationRead, Keep, LIST_ITEMS_MAX, Mark,
+        Mute, OPEN_FIELDS, ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications,
+        ThreadRead, ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
     decode_message,
@@ -154,12 +154,15 @@ impl Steps<'_> {
         }
     }
 
-    /// Changes a user's own state of a conversation. The inbox row appears only after the first event is fanned out, so
-    /// for a member this waits for the row.
-    async fn keep(&self, keep: Keep) -> Result<Open<Kept>, Failure> {
+    /// Changes a user's own state of a conversation.
+    async fn keep(&self, mut keep: Keep) -> Result<Open<Kept>, Failure> {
         let Keep { user, conversation, .. } = keep;
         if keep.change.get().and_then(|it| it.draft.as_ref()).is_some_and(|draft| !draft.is_empty()) {
             self.allow_plain_text(user, conversation).await?;
+        }
+        // The other user's row comes first. So a client that finds the range in its own knows that both have it.
+        if let Some(range) = keep.unreadable {
+            keep.unreadable = self.report_to_other(user, conversation, range).await?;
         }
         // Clearing history has two steps: the conversation's owner hides the events, and the inbox row informs the
         // user's devices. For a former member only the second applies.
@@ -170,6 +173,38 @@ impl Steps<'_> {
                 Err(failure) => return Err(failure),
             }
         }
+        self.keep_in_row(keep).await
+    }
+
+    /// Applies a range to the row of its other user. Returns it unless it is dropped.
+    async fn report_to_other(
+        &self,
+        user: UserId,
+        conversation: ConversationId,
+        range: UnreadableRange,
+    ) -> Result<Option<UnreadableRange>, Failure> {
+        let Ok(other) = range.other_than(user) else { return Ok(None) };
+        for member in [user, other] {
+            let read = ConversationRead { conversation, reader: Reader::Member(member) };
+            if self.ask(Key::Conversation(conversation), read).await?.is_follower {
+                return Err(Failure::Refused(Refusal::NotFound));
+            }
+        }
+        // A blocked user's keys are discarded, so the report would reveal the block.
+        if range.state == Readability::Unreadable {
+            let read = BlocksRead { user, after: other.to_u128().checked_sub(1).map(UserId::from_u128), limit: 1 };
+            if self.ask(Key::User(user), read).await?.users == [other] {
+                return Ok(None);
+            }
+        }
+        let unchanged = Keep::new(other, conversation, KeptChange::default());
+        self.keep_in_row(Keep { unreadable: Some(range), ..unchanged }).await?;
+        Ok(Some(range))
+    }
+
+    /// The inbox row appears only after the first event is fanned out, so for a member this waits for the row.
+    async fn keep_in_row(&self, keep: Keep) -> Result<Open<Kept>, Failure> {
+        let Keep { user, conversation, .. } = keep;
         let (membership, mut failures) = (ConversationRead { conversation, reader: Reader::Member(user) }, 0);
         loop {
             match self.ask(Key::User(user), keep.clone()).await {
@@ -188,7 +223,7 @@ impl Steps<'_> {
 
     async fn threads(&self, read: &ThreadsRead) -> Result<Vec<ThreadRecord>, Failure> {
         let ThreadsRead { conversation, user, .. } = *read;
-        let kept = self.keep(keep(user, conversation, KeptChange::default())).await?;
+        let kept = self.keep(Keep::new(user, conversation, KeptChange::default())).await?;
         let read = ThreadsRead { conversation, user, marks: kept.value().threads_read };
         self.ask(Key::Conversation(conversation), read).await
     }
@@ -233,13 +268,9 @@ impl Steps<'_> {
             return Ok(());
         };
         let muted = KeptChange { muted_until_ms: Some(until_ms), ..KeptChange::default() };
-        match self.keep(keep(change.user, conversation, muted)).await {
+        match self.keep(Keep::new(change.user, conversation, muted)).await {
             Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => Ok(()),
             Err(failure) => Err(failure),
         }
     }
-}
-
-fn keep(user: UserId, conversation: ConversationId, change: KeptChange) -> Keep {
-    Keep { user, conversation, origin: None, change: Open::new(change), threads_read: Vec::new() }
 }

@@ -248,7 +248,7 @@ impl Attempt {
     }
 
     pub(super) async fn forget_kept(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<()> {
-        let keep = Keep { user, conversation, origin: None, change: Open::new(clear_kept()), threads_read: Vec::new() };
+        let keep = Keep::new(user, conversation, clear_kept());
         self.context.calls.ask(Key::User(user), keep).await.map(drop)
     }
 

@@ -31,7 +31,15 @@ pub fn answer(call: &Call, keyless: &[UserId]) -> Answer {
 fn device(user: UserId) -> KeyDeviceRecord {
     let address = DeviceAddress { user, device: KeyDeviceId::from_u128(1) };
     let [identity_key, signing_key, signature] = ["i", "s", "x"].map(str::to_owned);
-    KeyDeviceRecord { address, name: None, identity_key, signing_key, signature, one_time_keys: 0 }
+    KeyDeviceRecord {
+        address,
+        name: None,
+        identity_key,
+        signing_key,
+        signature,
+        one_time_keys: 0,
+        sign_in: Default::default(),
+    }
 }
 
 fn claimed(address: DeviceAddress) -> ClaimedKey {

@@ -400,6 +400,9 @@ class Reactions(_Reactions, total=False):
     """Whether the reader is one of them."""
 
 
+Readability: TypeAlias = Literal["unreadable", "sent_again", "readable"]
+
+
 class Removal(TypedDict):
     """The deletion of a user's messages in bulk."""
 
@@ -494,6 +497,18 @@ class ThreadMark(TypedDict):
 
 TimerStart: TypeAlias = Literal["sending", "reading"]
 """What starts a timer."""
+
+
+class UnreadableRange(TypedDict):
+    """A sender's encrypted messages that a reader cannot decrypt."""
+
+    reader_id: str
+    sender_id: str
+    from_seq: int
+    """The first of the messages."""
+    to_seq: int
+    """The last of them."""
+    state: Readability
 
 
 class UserExportPart(TypedDict):
@@ -706,9 +721,7 @@ class Erasure(_Erasure, total=False):
     """Why the last attempt ended early. Another follows."""
 
 
-class Kept(TypedDict):
-    """A user's own state of a conversation."""
-
+class _Kept(TypedDict):
     version: int
     """Grows with each change. Of two copies, the one with the higher `version` is newer."""
     threads_read: list[ThreadMark]
@@ -726,6 +739,13 @@ class Kept(TypedDict):
     """The app's own data."""
     cleared_seq: int
     """Clears the history up to this event, and marks it as read, with a receipt. It only grows."""
+
+
+class Kept(_Kept, total=False):
+    """A user's own state of a conversation."""
+
+    unreadable: list[UnreadableRange]
+    """Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none."""
 
 
 class _ListedSanction(TypedDict):

@@ -319,6 +319,7 @@ impl From<tertulia_client::Kept> for Kept {
         let tertulia_client::Kept {
             version: _,
             threads_read: _,
+            unreadable: _,
             cleared_seq,
             pinned,
             archived,

@@ -23,6 +23,12 @@ pub struct BackupHeader {
     /// The backups that this one replaced, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     replaced: Vec<Replaced>,
+    /// Whether the app supplies the secret, so that the user has no recovery key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub supplied: bool,
+    /// When it was made, as its device claims.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at_ms: Option<i64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,7 +81,14 @@ impl NewBackup {
         let salt: [u8; 16] = random();
         let (key, salt) = (recovery.entry_key(&salt), base64_encode(salt));
         let check = Sealing::new(&key).seal(b"", CHECK);
-        let header = BackupHeader { version: VERSION, salt: salt.clone(), check, replaced: Vec::new() };
+        let header = BackupHeader {
+            version: VERSION,
+            salt: salt.clone(),
+            check,
+            replaced: Vec::new(),
+            supplied: false,
+            at_ms: None,
+        };
         Self { header, keys: vec![EntryKey { backup: salt, key }] }
     }
 

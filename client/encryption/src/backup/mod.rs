@@ -61,7 +61,7 @@ impl Encryption {
             return Ok(());
         }
         let key = self.key.for_secrets().seal(key, backup.as_bytes());
-        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2";
+        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2, accepted_recovery_id = NULL";
         transaction.execute(put, (backup, key))?;
         transaction.execute("UPDATE encryption_inbound SET is_backed_up = 0 WHERE is_backed_up <> 3", [])?;
         transaction.commit()?;
@@ -73,7 +73,8 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn forget_backup(&self, connection: &Connection) -> Result<(), EncryptionError> {
-        let forget = "UPDATE encryption_account SET backup_id = NULL, backup_key = NULL, former_recovery_key = ?1";
+        let forget = "UPDATE encryption_account SET backup_id = NULL, backup_key = NULL, former_recovery_key = ?1, \
+                      former_backup_id = coalesce(backup_id, former_backup_id)";
         connection.execute(forget, [self.last_recovery_key(connection)?])?;
         Ok(())
     }

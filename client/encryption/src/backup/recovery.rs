@@ -33,8 +33,15 @@ impl RecoveryKey {
     }
 
     /// Derives the key that encrypts the entries of the backup with this salt.
-    pub(super) fn entry_key(&self, salt: &[u8]) -> [u8; 32] {
+    pub(crate) fn entry_key(&self, salt: &[u8]) -> [u8; 32] {
         derive(&self.0, salt, b"tertulia/backup/v1/entries")
+    }
+}
+
+/// From a secret that the app supplies, which must be random.
+impl From<[u8; SECRET_BYTES]> for RecoveryKey {
+    fn from(secret: [u8; SECRET_BYTES]) -> Self {
+        Self(secret)
     }
 }
 

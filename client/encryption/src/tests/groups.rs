@@ -50,5 +50,5 @@ fn without_the_log_the_list_is_trusted_and_new_recipients_are_reported() {
     ana.store.commit(&[Change::DropWindow(GROUP)]).unwrap();
     receive_membership(&mut ana, 90, "renamed", &[]);
     let second = ana.encryption.recipients(ana.store.connection(), GROUP, &[ANA, BEA, CARO]).unwrap();
-    assert_eq!(second, Recipients { users: vec![ANA, BEA, CARO], new: vec![CARO] });
+    assert_eq!(second, Recipients { users: vec![ANA, BEA, CARO], new: vec![ANA, BEA, CARO] });
 }

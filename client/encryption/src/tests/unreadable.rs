@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::{
-    NewBackup, RecoveryKey,
+    NewBackup, RecoveryKey, SendResult, SendStatus,
     tests::{
         backups::back_up,
         phone::{ANA, BEA, CARO, GROUP, HOUR_MS, Phone, answer, direct, request_sessions},
@@ -99,4 +99,20 @@ fn unreadable_by_lists_the_account_that_a_member_was_merged_into() {
         }
         assert_eq!(ana.unreadable_by(&event), [CARO]);
     }
+}
+
+#[test]
+fn a_member_whose_queue_is_full_is_listed_until_the_server_takes_the_key() {
+    let mut server = Server::default();
+    let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    ana.prepare(&mut server, &[ANA, BEA]);
+    let (encryption, connection) = (&ana.encryption, ana.store.connection());
+    encryption.share(connection, direct(), &[ANA, BEA], ana.now_ms).unwrap();
+    let id = encryption.unsent(connection, ana.now_ms).unwrap()[0].id;
+    encryption.sent(connection, &[SendResult { id, status: SendStatus::LimitReached }], ana.now_ms).unwrap();
+    let event = ana.send(&mut server, direct(), &[ANA, BEA], "refused", 1);
+    assert_eq!(ana.unreadable_by(&event), [BEA]);
+    ana.later(HOUR_MS);
+    ana.deliver(&mut server);
+    assert_eq!(ana.unreadable_by(&event), []);
 }

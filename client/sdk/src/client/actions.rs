@@ -138,21 +138,48 @@ impl Client {
     /// If the message is not on this device or cannot be read here, if it has an encrypted file and the target is not
     /// encrypted, or as for [`send`](Self::send).
     pub fn forward(&self, id: MessageId, to: ConversationId) -> Result<MessageId, ClientError> {
+        let (message, mut copy) = self.copy_of(id, to)?;
+        let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
+        copy.forwarded_from = message.content.forwarded_from.or(Some(first));
+        self.send_message(to, SendMessage::default().with_content(copy))
+    }
+
+    /// Sends a message of the user's again, for those who [cannot read it](Self::unreadable_by), and ends that notice.
+    /// The server may have made their new device up, so let the user decide.
+    ///
+    /// # Errors
+    /// If the user has sent no such message, encryption is off, or as for [`forward`](Self::forward).
+    pub fn send_again(&self, id: MessageId) -> Result<MessageId, ClientError> {
+        let (conversation, _) = self.sent(id)?;
+        let (message, mut copy) = self.copy_of(id, conversation)?;
+        let seq = message.seq.filter(|_| message.sender == self.user());
+        let seq = seq.ok_or(ClientError::NotHere("the user has sent no such message"))?;
+        if !self.read(|reads| reads.encrypts(conversation))? {
+            return Err(ClientError::NotHere("the conversation is not encrypted"));
+        }
+        let (original, readers) = (self.content(id)?, self.unreadable_by(id)?);
+        (copy.reply_to, copy.mentions) = (original.reply_to, original.mentions);
+        let in_thread = SendMessage { thread: message.thread, ..SendMessage::default() };
+        let sent = self.send_message(conversation, in_thread.with_content(copy))?;
+        self.with_keys(move |_, store| Ok(store.report_copy(conversation, seq, &readers)?))?;
+        Ok(sent)
+    }
+
+    /// A message, and its content for a new one in the conversation `to`.
+    fn copy_of(&self, id: MessageId, to: ConversationId) -> Result<(crate::Message, MessageContent), ClientError> {
         let message = self.message(id)?.filter(|it| it.kind == ClientEventKind::Message && it.deleted_at_ms.is_none());
         let message = message.ok_or(ClientError::NotHere("there is no such message"))?;
         if !matches!(message.decrypt_state, DecryptState::NotEncrypted | DecryptState::Decrypted) {
             return Err(ClientError::NotHere("the message cannot be read on this device"));
         }
         let (original, mut copy) = (self.content(id)?, MessageContent::default());
-        let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
-        (copy.content, copy.custom) = (message.content.text, message.content.custom);
+        (copy.content, copy.custom) = (message.content.text.clone(), message.content.custom.clone());
         // An answer's files belong to its parts.
         if original.answer.is_none() {
             (copy.attachments, copy.placeholders) = (self.forwarded_files(id, to)?, original.placeholders);
             (copy.media, copy.link) = (original.media, original.link);
         }
-        copy.forwarded_from = message.content.forwarded_from.or(Some(first));
-        self.send_message(to, SendMessage::default().with_content(copy))
+        Ok((message, copy))
     }
 
     /// Deletes a message permanently, for everyone.
@@ -365,7 +392,7 @@ impl Client {
         };
         let threads_read = vec![ThreadMark { thread_seq, read_seq }];
         let keep =
-            KeepConversation { conversation_id: first.conversation, change: KeptChange::default(), threads_read };
+            KeepConversation { threads_read, ..KeepConversation::new(first.conversation, KeptChange::default()) };
         self.enqueue(first.conversation, Command::Keep(keep)).map(|_| ())
     }
 }

@@ -4,7 +4,7 @@ use std::sync::mpsc as reply;
 
 use tertulia_client_engine::{Effect, Input, Order, Reachability, RequestFailure, Stage, Ticket};
 use tertulia_client_store::{Draft, EnqueueError, MessageId, NewFile};
-use tertulia_shard_map::{ConversationId, DeviceId, Seq};
+use tertulia_shard_map::{ConversationId, DeviceId};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 use tokio::{sync::mpsc::UnboundedSender, time::Instant};
 
@@ -28,7 +28,7 @@ pub enum Request {
     },
     See {
         conversation: ConversationId,
-        seq: Seq,
+        seen: super::Seen,
         answer: reply::SyncSender<Result<(), ClientError>>,
     },
     Retry {
@@ -128,8 +128,8 @@ impl Driver {
                     (order, message)
                 }));
             }
-            Request::See { conversation, seq, answer } => {
-                let seen = self.see(conversation, seq);
+            Request::See { conversation, seen, answer } => {
+                let seen = self.see(conversation, &seen);
                 let _ = answer.send(seen.map(|input| input.into_iter().for_each(|it| self.step(it, effects))));
             }
             Request::Retry { order, answer } => {

@@ -1,4 +1,4 @@
-//! Runs the timers of disappearing messages by the device's clock.
+//! Runs the timers of disappearing messages by the server's clock.
 
 use std::time::Duration;
 
@@ -6,15 +6,14 @@ use tertulia_client_store::{Store, StoreError, Touched};
 use tokio::time::Instant;
 
 use super::{Driver, explain};
-use crate::clock::now_ms;
+use crate::clock::ServerClock;
 
 /// The monotonic clock stops while the device sleeps, so the wall clock is checked at least this often.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// Runs the due timers. Returns what they changed, and how long to wait before the next call.
-pub(super) fn run(store: &mut Store) -> Result<(Touched, Option<Duration>), StoreError> {
+pub(super) fn run(store: &mut Store, now_ms: i64) -> Result<(Touched, Option<Duration>), StoreError> {
     let Some(mut due_ms) = store.next_disappearance()? else { return Ok((Touched::default(), None)) };
-    let now_ms = now_ms();
     let mut touched = Touched::default();
     if due_ms <= now_ms {
         touched = store.disappear(now_ms)?;
@@ -25,8 +24,16 @@ pub(super) fn run(store: &mut Store) -> Result<(Touched, Option<Duration>), Stor
 }
 
 impl Driver {
+    /// Takes the server's time if a connection has just brought it, and stores the clock.
+    pub(super) fn keep_clock(&mut self, server_ms: Option<i64>) {
+        self.clock = server_ms.map_or(self.clock, ServerClock::at);
+        if let Some(Err(error)) = self.clock.stored().map(|it| self.store.set_clock(it)) {
+            tracing::warn!(error = explain(&error), "failed to store the server's time");
+        }
+    }
+
     pub(super) fn run_timers(&mut self) {
-        let wait = match run(&mut self.store) {
+        let wait = match run(&mut self.store, self.clock.now_ms()) {
             Ok((touched, wait)) => {
                 self.touched.merge(touched);
                 wait

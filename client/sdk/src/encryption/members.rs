@@ -68,6 +68,11 @@ impl Members {
         Known::Soon
     }
 
+    /// The next call of [`of`](Self::of) asks the server.
+    pub fn expire(&mut self, conversation: ConversationId) {
+        self.known.remove(&conversation);
+    }
+
     fn ask(&mut self, conversation_id: ConversationId, so_far: Vec<UserId>) -> Input {
         let ticket = Ticket(TICKETS | self.tickets);
         self.tickets += 1;

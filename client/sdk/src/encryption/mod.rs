@@ -37,7 +37,7 @@ use tokio::time::Instant;
 pub use key_file::{beside, remove_beside};
 pub use requests::{Answer, KeysRequest};
 pub use rest::{Progress, RestError, Server, TRANSFER_TIMEOUT};
-pub use tasks::TaskResult;
+pub use tasks::{BackupSecret, TaskResult};
 
 use crate::{backoff::FailureBackoff, changes::Announcer, clock::now_ms};
 use members::Members;
@@ -79,6 +79,8 @@ pub struct Encrypter {
     // Pending work.
     /// Whether the user was shown a message without its key.
     lacks_keys: bool,
+    /// Whether the server was restored, and the keys that it may have lost are not queued again yet.
+    is_server_restored: bool,
     waiting: Vec<Waiting>,
     questions: Vec<DeviceQuery>,
     /// Requests that need the server and wait for this device to be published.
@@ -143,6 +145,7 @@ impl Encrypter {
             recovery: Recovery::default(),
             blocks: Blocks::Unknown,
             lacks_keys: false,
+            is_server_restored: false,
             waiting: Vec::new(),
             questions: Vec::new(),
             early: Vec::new(),
@@ -252,6 +255,11 @@ impl Encrypter {
         self.is_due = true;
     }
 
+    /// Reports that the server has gone back to an earlier state.
+    pub fn server_restored(&mut self) {
+        (self.is_server_restored, self.is_due) = (true, true);
+    }
+
     /// Reports that the user may have blocked or unblocked somebody.
     pub fn blocks_changed(&mut self) {
         let is_asked = matches!(self.blocks, Blocks::Underway | Blocks::Outdated);
@@ -356,6 +364,12 @@ impl Encrypter {
         }
         self.decrypt(store)?;
         let now_ms = now_ms();
+        if self.is_server_restored && !self.is_erased {
+            self.encryption.after_server_restore(store.connection(), now_ms)?;
+            self.is_server_restored = false;
+            self.recovery.reset();
+            self.keys_waiting();
+        }
         let has_waited = self.backoff_until.take_if(|until| *until <= Instant::now()).is_some();
         let is_due = std::mem::take(&mut self.is_due) || has_waited || self.fetches == Fetch::Due;
         if !is_due && (self.is_erased || self.encryption.due_in(store.connection(), now_ms)? != Some(Duration::ZERO)) {

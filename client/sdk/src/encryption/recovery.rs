@@ -13,7 +13,7 @@ use tertulia_shard_map::{QueuePosition, UserId};
 use tertulia_wire::client::ErrorCode;
 use tokio::time::Instant;
 
-use super::{Answer, Encrypter, Fetch, RestError, Server, rest::MessagePage};
+use super::{Answer, BackupSecret, Encrypter, Fetch, RestError, Server, rest::MessagePage};
 use crate::{ClientError, changes::ClientEvent, clock::now_ms};
 
 /// How long a request for a new backup may wait. Its caller waits longer: otherwise nobody would get the new key.
@@ -70,7 +70,7 @@ pub struct Recovery {
     /// The header of the backup whose recovery device the server has refused.
     refused: Option<String>,
     /// Requests for a new backup. The old recovery device's queue goes with the old header, so they wait until it is read.
-    replacements: Vec<(Instant, Answer<RecoveryKey>)>,
+    replacements: Vec<(Instant, BackupSecret, Answer<RecoveryKey>)>,
     /// Answers that wait until the recovery device is published and its queue is read, or that has failed.
     answers: Vec<Box<dyn FnOnce() + Send>>,
 }
@@ -94,7 +94,7 @@ impl Recovery {
 
     /// Ends the waiting of the app, which a failure would prolong for an unknown time.
     pub fn give_up(&mut self) {
-        take(&mut self.replacements).into_iter().for_each(|(_, answer)| drop(answer.send(Err(ClientError::Offline))));
+        take(&mut self.replacements).into_iter().for_each(|(.., answer)| drop(answer.send(Err(ClientError::Offline))));
         take(&mut self.answers).into_iter().for_each(|answer| answer());
     }
 
@@ -102,9 +102,9 @@ impl Recovery {
         self.answers.push(Box::new(move || drop(answer.send(Ok(value)))));
     }
 
-    pub fn replace(&mut self, answer: Answer<RecoveryKey>) {
+    pub fn replace(&mut self, secret: BackupSecret, answer: Answer<RecoveryKey>) {
         self.expect();
-        self.replacements.push((Instant::now() + REPLACE_WITHIN, answer));
+        self.replacements.push((Instant::now() + REPLACE_WITHIN, secret, answer));
     }
 
     pub fn seek(&mut self, sessions: Vec<String>) {
@@ -125,13 +125,11 @@ impl Encrypter {
         if self.is_erased || self.encryption.backup_id(store.connection())?.is_some() {
             return Ok(Some(MissingKeys::MayNeverCome));
         }
-        (self.lacks_keys, self.is_due) = (true, true);
-        Ok(self.user_has_backup().map(|has| if has { MissingKeys::MayBeRestored } else { MissingKeys::MayNeverCome }))
-    }
-
-    /// The server's answer to [`missing_keys`](Self::missing_keys).
-    pub const fn user_has_backup(&self) -> Option<bool> {
-        self.recovery.has_unopened
+        self.is_due |= !std::mem::replace(&mut self.lacks_keys, true);
+        Ok(self
+            .recovery
+            .has_unopened
+            .map(|has| if has { MissingKeys::MayBeRestored } else { MissingKeys::MayNeverCome }))
     }
 
     /// Starts the next request, or serves the app's requests that have waited for this work.
@@ -141,7 +139,7 @@ impl Encrypter {
             return Ok(());
         }
         let is_stuck = (!self.is_published || self.is_backing_off()) && server.has_recovery();
-        let is_late = self.recovery.replacements.iter().any(|(deadline, _)| *deadline < Instant::now());
+        let is_late = self.recovery.replacements.iter().any(|(deadline, ..)| *deadline < Instant::now());
         if is_late || (is_stuck && self.encryption.backup_id(store.connection())?.is_some()) {
             self.recovery.give_up();
             return Ok(());
@@ -157,9 +155,9 @@ impl Encrypter {
         if self.is_backing_up {
             return Ok(());
         }
-        for (_, answer) in take(&mut self.recovery.replacements) {
+        for (_, secret, answer) in take(&mut self.recovery.replacements) {
             let known = self.encryption.backup_key(store.connection())?;
-            self.tasks.begin_backup(server.clone(), self.encryption.user(), known, answer);
+            self.tasks.begin_backup(server.clone(), self.encryption.user(), known, secret, answer);
         }
         Ok(())
     }

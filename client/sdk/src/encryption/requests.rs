@@ -53,6 +53,7 @@ pub enum KeysRequest {
         answer: Answer<Option<u64>>,
     },
     CreateBackup {
+        secret: super::BackupSecret,
         answer: Answer<RecoveryKey>,
     },
     RestoreBackup {
@@ -168,7 +169,7 @@ impl Encrypter {
             KeysRequest::Published { answer } if self.is_erased => {
                 let _ = answer.send(Err(EncryptionError::ERASED.into()));
             }
-            KeysRequest::CreateBackup { answer } if self.is_erased => {
+            KeysRequest::CreateBackup { answer, .. } if self.is_erased => {
                 let _ = answer.send(Err(EncryptionError::ERASED.into()));
             }
             KeysRequest::RestoreBackup { answer, .. } if self.is_erased => {
@@ -188,8 +189,10 @@ impl Encrypter {
                 Some(server) => self.tasks.look_for_backup(server, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),
             },
-            KeysRequest::CreateBackup { answer } if self.server.is_some() => self.recovery.replace(answer),
-            KeysRequest::CreateBackup { answer } => drop(answer.send(Err(ClientError::Offline))),
+            KeysRequest::CreateBackup { secret, answer } if self.server.is_some() => {
+                self.recovery.replace(secret, answer)
+            }
+            KeysRequest::CreateBackup { answer, .. } => drop(answer.send(Err(ClientError::Offline))),
             KeysRequest::RestoreBackup { recovery, answer } => match self.server.clone() {
                 Some(server) => self.tasks.restore(server, recovery, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),

@@ -208,6 +208,10 @@ impl Server {
         Ok(put.one_time_keys)
     }
 
+    pub async fn own_devices<T: DeserializeOwned>(&self) -> Result<T, RestError> {
+        self.read(Method::GET, "keys/devices", None).await
+    }
+
     pub async fn remove(&self, device: KeyDeviceId) -> Result<(), RestError> {
         self.call(Method::DELETE, &format!("keys/devices/{device}"), None).await.map(|_| ())
     }

@@ -33,13 +33,17 @@ impl Encrypter {
     pub fn seal(&mut self, order: Order, store: &Store) {
         self.is_due = true;
         match store.unsealed(order) {
-            Ok(Some((conversation, command))) => self.waiting.push(Waiting {
-                order,
-                conversation,
-                command,
-                has_looked: false,
-                has_checked_backup: false,
-            }),
+            Ok(Some((conversation, command))) => {
+                // The event of a member's removal may not have arrived yet.
+                self.members.expire(conversation);
+                self.waiting.push(Waiting {
+                    order,
+                    conversation,
+                    command,
+                    has_looked: false,
+                    has_checked_backup: false,
+                });
+            }
             // The command was withdrawn, which the engine learns separately, or is already encrypted, which it sees at
             // its next load.
             Ok(None) => {
@@ -123,8 +127,12 @@ impl Encrypter {
                 .for_each(|user| self.announcer.notify(ClientEvent::Devices(*user)));
             recipients.users
         };
-        if !std::mem::replace(&mut waiting.has_looked, true) && members.len() <= SMALL_MEMBERS_MAX {
-            members.iter().try_for_each(|user| self.encryption.expire_device_list(store.connection(), *user))?;
+        if !std::mem::replace(&mut waiting.has_looked, true) {
+            for &user in &members {
+                if members.len() <= SMALL_MEMBERS_MAX || self.encryption.readers(store.connection(), user)?.is_empty() {
+                    self.encryption.expire_device_list(store.connection(), user)?;
+                }
+            }
         }
         if !self.is_ready(&members, store, now_ms)? {
             return Ok(SealAttempt::Waits(waiting));

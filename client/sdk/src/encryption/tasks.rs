@@ -77,6 +77,14 @@ pub enum TaskResult {
     },
 }
 
+/// What opens a new backup.
+pub enum BackupSecret {
+    /// A new key for the user.
+    RecoveryKey,
+    /// The app's. The backup is made only if the server still has the header `replaced`.
+    Supplied { secret: RecoveryKey, replaced: Option<String> },
+}
+
 /// A restore of the backup in progress.
 pub struct Restoring {
     pub backup: NewBackup,
@@ -182,11 +190,17 @@ impl Tasks {
     }
 
     /// Starts a new backup. `known` opens the existing one, if any.
-    pub fn begin_backup(&mut self, server: Server, user: UserId, known: Option<EntryKey>, answer: Answer<RecoveryKey>) {
-        let recovery = RecoveryKey::random();
+    pub fn begin_backup(
+        &mut self,
+        server: Server,
+        user: UserId,
+        known: Option<EntryKey>,
+        secret: BackupSecret,
+        answer: Answer<RecoveryKey>,
+    ) {
         self.running.spawn(async move {
-            match begin_backup(&server, user, &recovery, known).await {
-                Ok((backup, listed)) => TaskResult::BackupBegun { recovery, backup, listed, answer },
+            match begin_backup(&server, user, secret, known).await {
+                Ok((recovery, backup, listed)) => TaskResult::BackupBegun { recovery, backup, listed, answer },
                 Err(error) => TaskResult::BackupNotBegun { error, answer },
             }
         });
@@ -229,17 +243,23 @@ impl Tasks {
 async fn begin_backup(
     server: &Server,
     user: UserId,
-    recovery: &RecoveryKey,
+    secret: BackupSecret,
     known: Option<EntryKey>,
-) -> Result<(NewBackup, Option<Vec<DeviceKeys>>), RestError> {
-    let replaced = server.backup().await?;
-    let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };
-    let backup = match replaced.as_ref().and_then(|body| BackupHeader::from_body(body).ok()) {
-        Some(older) => NewBackup::replacing(recovery, older, known),
-        None => NewBackup::begin(recovery),
+) -> Result<(RecoveryKey, NewBackup, Option<Vec<DeviceKeys>>), RestError> {
+    let is_supplied = matches!(secret, BackupSecret::Supplied { .. });
+    let (recovery, replaced) = match secret {
+        BackupSecret::RecoveryKey => (RecoveryKey::random(), server.backup().await?),
+        BackupSecret::Supplied { secret, replaced } => (secret, replaced),
     };
+    let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };
+    let mut backup = match replaced.as_ref().and_then(|body| BackupHeader::from_body(body).ok()) {
+        Some(older) => NewBackup::replacing(&recovery, older, known),
+        None => NewBackup::begin(&recovery),
+    };
+    backup.header.supplied = is_supplied;
+    backup.header.at_ms = Some(crate::clock::now_ms());
     server.begin_backup(&backup.header.to_body(), replaced.as_deref()).await?;
-    Ok((backup, listed))
+    Ok((recovery, backup, listed))
 }
 
 fn open(header: &str, recovery: &RecoveryKey) -> Result<NewBackup, RecoveryKeyError> {

@@ -121,20 +121,26 @@ fn a_thread_is_listed_from_a_reply_when_its_root_is_gone() {
 }
 
 #[test]
-fn the_read_mark_waits_for_keys_that_may_come() {
-    use crate::MissingKeys::{MayBeRestored, MayNeverCome};
-    // Each letter is a message: readable, without its key, or without its key and with a timer from reading.
-    for (messages, marks) in [("rk", [1, 2]), ("rkr", [3, 3]), ("rt", [1, 1]), ("rtr", [1, 3]), ("k", [0, 1])] {
-        let event_of = |(letter, seq)| {
-            let timer = (letter == 't').then(|| json!({ "after_s": 5, "from": "reading" }));
-            let sealed = json!({ "ciphertext": "AAAA", "timer": timer });
-            if letter == 'r' { message(seq, "plain") } else { event(seq, "message", sealed) }
+fn the_read_mark_follows_the_shared_table() {
+    let table: serde_json::Value = serde_json::from_str(include_str!("../../../vectors/reading.json")).expect("JSON");
+    for (messages, mark) in table["marks"].as_object().expect("the cases") {
+        let event_of = |(letter, seq): (char, _)| {
+            let timer = letter.is_uppercase().then(|| json!({ "after_s": 5, "from": "reading" }));
+            let field = if "kKlL".contains(letter) { "ciphertext" } else { "content" };
+            event(seq, "message", json!({ field: "AAAA", "timer": timer }))
         };
         let events: Vec<_> = messages.chars().zip(1..).map(event_of).collect();
-        let (id, last) = (events[0].conversation_id, events[events.len() - 1].seq);
-        let mut store = store();
+        let (mut store, mut shown) = (store(), crate::Shown::default());
         store.commit(&[taken(events, None, WindowEnd::After)]).expect("committed");
-        let mark = |keys| store.reads().readable_to(id, last, keys).expect("it is read").get();
-        assert_eq!([MayBeRestored, MayNeverCome].map(mark), marks, "{messages}");
+        for (_, seq) in messages.chars().zip((1..).map(Seq::new)).filter(|(letter, _)| !"uU".contains(*letter)) {
+            store.reads().note_shown(conversation(), &(seq..=seq), &mut shown).expect("it is read");
+        }
+        let is_locked = messages.contains(['l', 'L']);
+        let keys = if is_locked { crate::MissingKeys::MayBeRestored } else { crate::MissingKeys::MayNeverCome };
+        assert_eq!(
+            *mark,
+            store.reads().readable_to(conversation(), &shown, keys).expect("it is read").get(),
+            "{messages}"
+        );
     }
 }

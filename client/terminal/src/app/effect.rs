@@ -21,8 +21,9 @@ pub enum Effect {
     LoadOlder(ConversationId),
     See {
         conversation: ConversationId,
-        seq: Seq,
+        shown: std::ops::RangeInclusive<Seq>,
     },
+    MarkAsRead(ConversationId),
     Typing {
         conversation: ConversationId,
         is_typing: bool,

@@ -211,15 +211,19 @@ impl App {
         effects.push(Effect::Quit);
     }
 
-    /// Marks the open conversation as read if the user can see its newest event.
+    /// Reports the events on screen, if the user is there and has unread ones.
     fn see(&mut self, effects: &mut Vec<Effect>) {
         if self.is_idle || !self.shows_thread() || self.overlay.is_some() {
             return;
         }
-        let Some(thread) = self.thread.as_mut().filter(|thread| thread.scroll == Scroll::Bottom) else { return };
-        if let Some(seq) = thread.unseen() {
-            thread.seen = seq;
-            effects.push(Effect::See { conversation: thread.id, seq });
+        let Some(held) = self.thread.as_ref().and_then(Thread::unseen) else { return };
+        let layout = view::history::Layout::of(self);
+        let Some(thread) = &mut self.thread else { return };
+        let seqs = Vec::from_iter(layout.on_screen().filter_map(|id| thread.message(id)?.seq));
+        let (Some(&first), Some(&last)) = (seqs.first(), seqs.last()) else { return };
+        let shown = first..=if thread.scroll == Scroll::Bottom { held } else { last };
+        if thread.shown.replace(shown.clone()).as_ref() != Some(&shown) {
+            effects.push(Effect::See { conversation: thread.id, shown });
         }
     }
 

@@ -73,7 +73,8 @@ pub struct Thread {
     pub intent: Intent,
     /// The draft that was set aside when an edit or a reaction began.
     aside: Composer,
-    pub seen: Seq,
+    /// The events that were last reported as on screen.
+    pub shown: Option<std::ops::RangeInclusive<Seq>>,
     pub members: Option<usize>,
     /// The first encrypted event among those loaded.
     pub encrypted_from: Option<Seq>,
@@ -113,7 +114,7 @@ impl Thread {
             composer,
             intent: Intent::New,
             aside: Composer::default(),
-            seen: Seq::ZERO,
+            shown: None,
             members: None,
             encrypted_from: None,
             changed_turn: 0,
@@ -149,7 +150,7 @@ impl Thread {
             let keyless =
                 |all: &[Message]| all.iter().filter(|it| it.decrypt_state == DecryptState::KeyMissing).count();
             let has_new_keys = keyless(&messages) < keyless(&self.messages);
-            self.seen = if has_new_keys { summary.seen_seq } else { self.seen.max(summary.seen_seq) };
+            self.shown.take_if(|_| has_new_keys);
             if !self.is_read {
                 self.new_from = first_unread(&messages, summary.unread);
             }
@@ -226,8 +227,7 @@ impl Thread {
 
     /// The newest stored event, unless it is already marked as read.
     pub fn unseen(&self) -> Option<Seq> {
-        let held = self.summary.as_ref()?.held_seq;
-        (held > self.seen).then_some(held)
+        self.summary.as_ref().filter(|it| it.held_seq > it.seen_seq).map(|it| it.held_seq)
     }
 
     pub fn edit(&mut self, id: MessageId, text: String) {

@@ -58,7 +58,7 @@ impl App {
                 self.show_error("this device was removed: it cannot read new encrypted messages")
             }
             ClientEvent::BackupReplaced => {
-                self.show_error("your key backup was replaced: /restore with the new recovery key to resume backups");
+                self.show_error("your key backup was replaced: /restore with the new key, or if it was not you, change your password");
             }
             ClientEvent::BackupFull => {
                 self.show_error("your key backup is full: new keys are stored only on this device");

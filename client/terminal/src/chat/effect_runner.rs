@@ -151,7 +151,8 @@ impl EffectWorker {
             Effect::Hide(conversation) => client.hide(conversation),
             Effect::LoadOlder(conversation) => client.load_older(conversation),
             Effect::SetIdle(is_idle) => client.set_idle(is_idle),
-            Effect::See { conversation, seq } => client.see(conversation, seq)?,
+            Effect::See { conversation, shown } => client.see_range(conversation, shown)?,
+            Effect::MarkAsRead(conversation) => client.mark_as_read(conversation)?,
             Effect::Typing { conversation, is_typing } => client.typing(conversation, is_typing),
             Effect::Watch(users) => client.watch(users),
             Effect::Send { conversation, peer, text, reply_to } => {

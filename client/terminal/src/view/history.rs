@@ -51,6 +51,11 @@ impl Layout {
         Self { rows, top, height }
     }
 
+    /// The message of each row on screen.
+    pub fn on_screen(&self) -> impl Iterator<Item = MessageId> {
+        self.rows.iter().skip(self.top).take(self.height).map(|it| it.message)
+    }
+
     /// The scroll position that keeps this row at the top when messages are added above or below.
     pub fn scroll_of(&self, top: usize) -> Scroll {
         match self.rows.get(top) {

@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq};
 
+#[cfg(feature = "v0_6")]
+use super::UnreadableRange;
 use super::{ErrorReply, UnixMs, validate::in_range};
 use crate::{
     Custom,
@@ -19,6 +21,9 @@ fields! {
         version: u64,
         /// The read marks of threads, highest first.
         threads_read: Vec<ThreadMark>,
+        /// Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        unreadable: Vec<UnreadableRange> = in "v0_6",
     }
     /// A change to the user's own state of a conversation. Omitted fields keep their values.
     change KeptChange at "change.";
@@ -88,11 +93,21 @@ pub struct KeepConversation {
     /// Up to 50 read marks of threads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threads_read: Vec<ThreadMark>,
+    /// Changes `unreadable` in the kept states of both its users, who must be members. Needs level 19.
+    #[cfg(feature = "v0_6")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unreadable: Option<UnreadableRange>,
 }
 
 impl KeepConversation {
     pub const fn new(conversation_id: ConversationId, change: KeptChange) -> Self {
-        Self { conversation_id, change, threads_read: Vec::new() }
+        Self {
+            conversation_id,
+            change,
+            threads_read: Vec::new(),
+            #[cfg(feature = "v0_6")]
+            unreadable: None,
+        }
     }
 
     pub fn validate(&self) -> Result<(), ErrorReply> {

@@ -31,6 +31,7 @@ mod sign_ins;
 #[cfg(test)]
 mod tests;
 mod threads;
+mod unreadable;
 mod validate;
 mod version;
 
@@ -62,6 +63,7 @@ pub use search::*;
 pub use session::*;
 pub use sign_ins::*;
 pub use threads::*;
+pub use unreadable::*;
 pub use validate::{
     HistoryPosition, Page, SendTarget, ValidHistory, ValidSend, ValidSync, check_app_data, check_sanction_texts,
     check_told_reason,

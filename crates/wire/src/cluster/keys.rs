@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, ShardMap, Slot, UserId};
 
 use super::{KeysRead, KeysWrite};
-use crate::client::is_blank;
 use crate::limits::{
     BACKUP_ENTRIES_AT_ONCE_MAX, BACKUP_ENTRY_BYTES, BACKUP_ENTRY_ID_BYTES, BACKUP_HEADER_BYTES, DEVICE_MESSAGE_BYTES,
     DEVICE_MESSAGES_MAX, KEY_BYTES, KEY_ID_BYTES, KEYS_CLAIM_DEVICES_MAX, KEYS_QUERY_USERS_MAX, NAME_BYTES,
     ONE_TIME_KEYS_MAX,
 };
+use crate::{Open, SignIn, client::is_blank};
 
 /// The length of both Curve25519 and Ed25519 keys.
 const CURVE_KEY_BYTES: usize = 32;
@@ -43,6 +43,9 @@ pub struct KeyDeviceRecord {
     pub signature: String,
     /// The number of unclaimed one-time keys.
     pub one_time_keys: u32,
+    /// The sign-in with which it last published its keys. Since level 19.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub sign_in: Open<Option<SignIn>>,
 }
 
 /// Creates a device or adds keys to it. Fields that are `None` keep their values.
@@ -57,6 +60,9 @@ pub struct PutKeyDevice {
     /// Keys with an id that the device has, or had recently, are skipped.
     pub one_time_keys: Vec<SignedKey>,
     pub fallback_key: Option<SignedKey>,
+    /// That of the caller's token. Since level 19.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub sign_in: Open<Option<SignIn>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -335,6 +341,7 @@ mod tests {
 
     fn device() -> PutKeyDevice {
         PutKeyDevice {
+            sign_in: Open::default(),
             address: DeviceAddress { user: ANA, device: KeyDeviceId::from_u128(2) },
             name: Some("Ana's phone".to_owned()),
             identity_key: "i".to_owned(),

@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Se
 use super::GroupSize;
 use crate::{
     Open, SignIn,
-    client::{Kept, KeptChange, ProfileFields, ProfileFieldsChange, ThreadMark, WhoAddsMe},
+    client::{Kept, KeptChange, ProfileFields, ProfileFieldsChange, ThreadMark, UnreadableRange, WhoAddsMe},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -178,6 +178,21 @@ pub struct Keep {
     pub origin: Option<SessionId>,
     pub change: Open<KeptChange>,
     pub threads_read: Vec<ThreadMark>,
+    /// Since level 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unreadable: Option<UnreadableRange>,
+}
+
+impl Keep {
+    /// A change that no session has made.
+    pub fn new(user: UserId, conversation: ConversationId, change: KeptChange) -> Self {
+        Self { user, conversation, origin: None, change: Open::new(change), threads_read: Vec::new(), unreadable: None }
+    }
+
+    pub fn level(&self) -> tertulia_shard_map::Level {
+        let least = if self.unreadable.is_some() { crate::level::READING } else { crate::level::OPEN_FIELDS };
+        self.change.get().map_or(least, |it| it.level().max(least))
+    }
 }
 
 /// Whether these users let `adder` add them to a group.

@@ -20,8 +20,8 @@ use crate::store::{
     slot_column, user_column,
 };
 
-const PUT_DEVICES: &str = "SELECT * FROM put_key_devices($1,$2,$3,$4,$5,$6, \
-     $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, $17,$18,$19,$20, $21,$22,$23)";
+const PUT_DEVICES: &str = "SELECT * FROM publish_key_devices($1,$2,$3,$4,$5,$6, \
+     $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, $17,$18,$19,$20, $21,$22,$23, $24)";
 const REMOVE_DEVICES: &str = "SELECT * FROM remove_key_devices($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 const CLAIM: &str = "SELECT * FROM claim_keys_for($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12)";
 const SEND: &str = "SELECT * FROM send_key_messages($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
@@ -174,6 +174,7 @@ impl LaneConnection {
                     &max(KEY_DEVICES_MAX),
                     &max(KEY_DEVICES_EVER_MAX),
                     &max(ONE_TIME_KEYS_MAX),
+                    &collect(devices, |it| it.1.sign_in.bytes()),
                 ],
             )
             .await?;

@@ -205,7 +205,7 @@ impl Merge<'_> {
         threads_read: Vec<ThreadMark>,
     ) -> anyhow::Result<Option<Kept>> {
         let (user, deadline) = (self.into, Instant::now() + ROW_TIMEOUT);
-        let keep = Keep { user, conversation, origin: None, change: Open::new(change), threads_read };
+        let keep = Keep { threads_read, ..Keep::new(user, conversation, change) };
         let membership = ConversationRead { conversation, reader: Reader::Member(user) };
         loop {
             if let Some(kept) = found(self.ask(Key::User(user), keep.clone()).await)? {

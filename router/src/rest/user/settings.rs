@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{
-    Ack, Command, JoinConversation, KeepConversation, KeptChange, KeptConversation, ThreadMark,
+    Ack, Command, JoinConversation, KeepConversation, KeptChange, KeptConversation, ThreadMark, UnreadableRange,
 };
 use utoipa::ToSchema;
 
@@ -32,12 +32,14 @@ pub struct JoinRequest {
 pub struct KeptUpdate {
     change: Option<KeptChange>,
     threads_read: Option<Vec<ThreadMark>>,
+    /// Changes `unreadable` in the kept states of both its users, who must be members. Needs level 19.
+    unreadable: Option<UnreadableRange>,
 }
 
 impl KeptUpdate {
     pub fn of(self, conversation_id: ConversationId) -> Command {
         let (change, threads_read) = (self.change.unwrap_or_default(), self.threads_read.unwrap_or_default());
-        Command::Keep(KeepConversation { conversation_id, change, threads_read })
+        Command::Keep(KeepConversation { conversation_id, change, threads_read, unreadable: self.unreadable })
     }
 }
 

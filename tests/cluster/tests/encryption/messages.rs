@@ -19,7 +19,7 @@ use tokio::{
 /// A device of a user.
 pub struct Phone {
     pub client: Client,
-    login: Login,
+    pub login: Login,
 }
 
 impl Phone {

@@ -12,7 +12,7 @@ use super::{keys::Phone, messages::Phone as Device};
 
 const BACKUP: &str = "/v1/keys/backup";
 
-async fn cluster() -> Arc<Cluster> {
+pub async fn cluster() -> Arc<Cluster> {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
     cluster.wait_for_level().await;
     Arc::new(cluster)

@@ -32,7 +32,7 @@ impl App {
             KeyCode::PageDown => return self.turn_page(Direction::Forward, effects),
             KeyCode::End if is_ctrl => {
                 thread.scroll = Scroll::Bottom;
-                return;
+                return effects.push(Effect::MarkAsRead(thread.id));
             }
             KeyCode::Up => {
                 if !thread.composer.go_row(Direction::Back, cells) {

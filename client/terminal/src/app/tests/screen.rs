@@ -97,7 +97,7 @@ fn unread_messages_get_a_divider_and_are_marked_read_only_with_focus() {
     let screen = rig.screen();
     let place = |what: &str| screen.iter().position(|row| row.contains(what)).expect(what);
     assert!(place("  one ") < place("─ new ─") && place("─ new ─") < place("  two "), "{screen:#?}");
-    let seen = Effect::See { conversation: direct(), seq: Seq::new(3) };
+    let seen = Effect::See { conversation: direct(), shown: Seq::new(1)..=Seq::new(3) };
     assert_eq!(rig.done().last(), Some(&seen));
 
     // Nothing is marked as read while the terminal has no focus.
@@ -105,7 +105,10 @@ fn unread_messages_get_a_divider_and_are_marked_read_only_with_focus() {
     rig.page(direct(), [messages, vec![text_message(4, BRUNO, "four")]].concat());
     assert!(!rig.done().iter().any(|effect| matches!(effect, Effect::See { .. })));
     rig.feed(Event::FocusChanged(true));
-    assert_eq!(rig.done(), [Effect::SetIdle(false), Effect::See { conversation: direct(), seq: Seq::new(4) }]);
+    assert_eq!(
+        rig.done(),
+        [Effect::SetIdle(false), Effect::See { conversation: direct(), shown: Seq::new(1)..=Seq::new(4) }]
+    );
 
     rig.now_ms = rig.app.wakes_at().expect("it becomes idle without input");
     rig.feed(Event::Tick);
@@ -267,7 +270,10 @@ fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
     let first = top(&rig);
     rig.page(direct(), [messages.clone(), vec![text_message(70, BRUNO, "line 70")]].concat());
     assert_eq!(top(&rig), first, "what comes does not move what is read");
-    assert!(rig.done().iter().all(|effect| !matches!(effect, Effect::See { .. })), "it is not on screen");
+    assert!(
+        rig.done().iter().all(|effect| !matches!(effect, Effect::See { shown, .. } if shown.end().get() >= 70)),
+        "it is not on screen"
+    );
     for _ in 0..6 {
         rig.key(KeyCode::PageUp);
     }

@@ -173,10 +173,10 @@ calls! {
             => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
 
         // To the owner of the user's slot.
-        /// Counted as a read: drafts change as often as pages are read, and concern nobody else.
+        /// Counted as a read: drafts change as often as pages are read.
         Keep(keep: Box<Keep>) -> Answer::Keep(Open<Kept>) as "keep" => {
             from: ROUTERS,
-            level: keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
+            level: keep.level(),
             rate: reads(keep.user),
             users: [],
         }

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{KeyDeviceId, Level, UserId};
+use tertulia_shard_map::{KeyDeviceId, Level, SignInId, UserId};
 use tertulia_wire::{
+    Open, Renewal, SignIn,
     client::ErrorCode,
     cluster::{
-        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, RECOVERY_DEVICES, SignedKey,
-        call,
+        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, READING, RECOVERY_DEVICES,
+        SignedKey, call,
     },
     limits::KEYS_QUERY_USERS_MAX,
 };
@@ -82,6 +83,20 @@ pub struct OwnKeyDevice {
     signature: String,
     /// The number of unclaimed one-time keys.
     one_time_keys: u32,
+    /// Absent if the device has not published its keys since the cluster reached level 19.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sign_in: Option<KeyDeviceSignIn>,
+}
+
+/// The sign-in with which a device last published its keys.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct KeyDeviceSignIn {
+    /// For `session:sign_out`.
+    sign_in_id: SignInId,
+    /// Whether it is the caller's own.
+    current: bool,
+    /// Whether a refreshed token would pass a sign-out, because the token has neither `sid` nor `auth_time`.
+    refresh_passes: bool,
 }
 
 /// The users whose devices to return.
@@ -166,7 +181,8 @@ pub async fn put_key_device(
     }
     // A refusal would leave the device unable to decrypt.
     body.name.take_if(|name| ask.screen.is_some_and(|it| it.moderation.lists_word_of(name)));
-    let put = body.of(DeviceAddress { user: user.id(), device: path.device_id });
+    let sign_in = (ask.level() >= READING && !path.device_id.is_recovery()).then_some(user.identity.sign_in);
+    let put = body.of(DeviceAddress { user: user.id(), device: path.device_id }, sign_in);
     let detail = "this device id has different keys or was removed; use a new device id";
     let one_time_keys =
         ask.write_keys(user.id(), put).await.map_err(|it| with_detail_for(it, ErrorCode::Conflict, detail))?;
@@ -177,7 +193,8 @@ pub async fn put_key_device(
 #[utoipa::path(get, path = "/v1/keys/devices", tag = "Keys",
     responses((status = 200, description = "The devices", body = OwnKeyDevices)))]
 pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Problem> {
-    let mut devices = Vec::from_iter(user.ask().key_devices(&[user.id()]).await?.into_iter().map(OwnKeyDevice::from));
+    let records = user.ask().key_devices(&[user.id()]).await?;
+    let mut devices = Vec::from_iter(records.into_iter().map(|it| OwnKeyDevice::new(it, user.identity.sign_in.id)));
     devices.retain(|it| !it.device_id.is_recovery());
     devices.sort_unstable_by_key(|it| it.device_id);
     Ok(Json(OwnKeyDevices { devices }))
@@ -253,7 +270,7 @@ pub async fn claim_keys(user: AsUser, Body(body): Body<KeysClaim>) -> Result<Jso
 }
 
 impl KeyDeviceUpload {
-    fn of(self, address: DeviceAddress) -> PutKeyDevice {
+    fn of(self, address: DeviceAddress, sign_in: Option<SignIn>) -> PutKeyDevice {
         let Self { name, identity_key, signing_key, signature, one_time_keys, fallback_key } = self;
         PutKeyDevice {
             address,
@@ -263,6 +280,7 @@ impl KeyDeviceUpload {
             signature,
             one_time_keys: one_time_keys.into_iter().map(SignedKey::from).collect(),
             fallback_key: fallback_key.map(SignedKey::from),
+            sign_in: Open::new(sign_in),
         }
     }
 }
@@ -273,10 +291,15 @@ impl From<OneTimeKey> for SignedKey {
     }
 }
 
-impl From<KeyDeviceRecord> for OwnKeyDevice {
-    fn from(record: KeyDeviceRecord) -> Self {
-        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, one_time_keys } = record;
-        Self { device_id: address.device, name, identity_key, signing_key, signature, one_time_keys }
+impl OwnKeyDevice {
+    fn new(record: KeyDeviceRecord, caller: SignInId) -> Self {
+        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, one_time_keys, sign_in } = record;
+        let sign_in = sign_in.value().map(|it| KeyDeviceSignIn {
+            sign_in_id: it.id,
+            current: it.id == caller,
+            refresh_passes: matches!(it.renewal, Renewal::KeepsNothing { .. }),
+        });
+        Self { device_id: address.device, name, identity_key, signing_key, signature, one_time_keys, sign_in }
     }
 }
 

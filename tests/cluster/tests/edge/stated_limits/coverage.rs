@@ -18,7 +18,7 @@ const TIME: Untried = Because("a setting of the rate limits, and no limit");
 const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 27] = [
+const UNTRIED: [(&str, Untried); 30] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
@@ -38,6 +38,9 @@ const UNTRIED: [(&str, Untried); 27] = [
     ("BACKUP_PAGE_DEFAULT", DEFAULT),
     ("SEARCH_PAGE_DEFAULT", DEFAULT),
     ("THREADS_EVENTS_MAX", WINDOW),
+    ("POLL_OPTIONS_MAX", Because("a text with more options is no poll: nothing is refused")),
+    ("UNREADABLE_MAX", Because("old ranges give way: nothing is refused")),
+    ("UNREADABLE_OF_PAIR_MAX", Because("old ranges give way: nothing is refused")),
     ("SEARCH_CONVERSATIONS_MAX", WINDOW),
     ("window_ms", TIME),
     ("redis_patience_ms", TIME),

@@ -119,6 +119,7 @@ fn keys_calls() -> Vec<Call> {
         KeysRead::BackupEntries { user, after: Some("e".into()), limit: 9 },
     ];
     let device = PutKeyDevice {
+        sign_in: Default::default(),
         address: to,
         name: Some("phone".into()),
         identity_key: "i".into(),
@@ -146,6 +147,7 @@ fn keys_calls() -> Vec<Call> {
 
 fn keys_answers() -> Vec<Answer> {
     let device = KeyDeviceRecord {
+        sign_in: Default::default(),
         address: address(),
         name: None,
         identity_key: "i".into(),

@@ -1,0 +1,62 @@
+//! Removes a device as a whole: its sign-in, its notifications and its keys.
+
+use serde::Deserialize;
+use tertulia_shard_map::{KeyDeviceId, SignInId};
+
+use crate::{Client, ClientError};
+
+/// Whether a removed device can come back as a new one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DeviceRemoval {
+    /// Its sign-in has ended.
+    SignedOut,
+    /// Its last known token is refused, but a refreshed one would pass. Revoke its refresh token at your issuer.
+    RefreshPasses,
+    /// Its sign-in is not known, or is this device's too. Offer to sign out all others, or everywhere.
+    StillSignedIn,
+}
+
+#[derive(Deserialize)]
+struct OwnDevices {
+    devices: Vec<OwnDevice>,
+}
+
+#[derive(Deserialize)]
+struct OwnDevice {
+    device_id: KeyDeviceId,
+    sign_in: Option<DeviceSignIn>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+struct DeviceSignIn {
+    sign_in_id: SignInId,
+    current: bool,
+    refresh_passes: bool,
+}
+
+impl Client {
+    /// Ends the sign-in of another device of the user, and then [forgets](Self::forget_device) all keys that were
+    /// published with it.
+    ///
+    /// # Errors
+    /// If there is no connection, or the server refuses a request.
+    pub fn remove_device(&self, device: KeyDeviceId) -> Result<DeviceRemoval, ClientError> {
+        let list = || self.with_key_server(|server| async move { server.own_devices::<OwnDevices>().await });
+        let sign_in = list()?.devices.iter().find(|it| it.device_id == device).and_then(|it| it.sign_in);
+        let mut devices = vec![device];
+        let removal = match sign_in.filter(|it| !it.current) {
+            Some(DeviceSignIn { sign_in_id, refresh_passes, .. }) => {
+                self.sign_out(sign_in_id)?;
+                let same = list()?.devices.into_iter().filter(|it| it.sign_in == sign_in).map(|it| it.device_id);
+                devices.extend(same.filter(|it| ![device, self.device_id()].contains(it)));
+                if refresh_passes { DeviceRemoval::RefreshPasses } else { DeviceRemoval::SignedOut }
+            }
+            None => DeviceRemoval::StillSignedIn,
+        };
+        // Only the removal of a listed device is signed.
+        self.devices(self.user())?;
+        devices.into_iter().try_for_each(|it| self.forget_device(it))?;
+        Ok(removal)
+    }
+}

@@ -1,0 +1,138 @@
+//! The Rust client on a new phone: who cannot read, a supplied secret, and removing the old one.
+
+use serde_json::{Value, json};
+use tertulia_client::{
+    Connection, ConversationId, DeviceRemoval, Message, MessageStatus, RecoveryKey, Seq, Stage, UserId,
+};
+use tertulia_test_support::{becomes, eventually};
+
+use super::{keys::Phone as Rest, messages::Phone, recovery::cluster};
+
+async fn message(phone: &Phone, conversation: ConversationId, seq: u64) -> Message {
+    phone.client.show(conversation);
+    let all = || phone.client.messages(conversation, None, 100).unwrap();
+    eventually("the message", async || all().into_iter().find(|it| it.seq == Some(Seq::new(seq)))).await
+}
+
+async fn go_offline(phone: &Phone) {
+    phone.client.set_stage(Stage::Offline);
+    eventually("no connection", async || (phone.client.connection() != Connection::Online).then_some(())).await;
+}
+
+async fn sends(from: &Phone, to: &Phone, text: &str) -> ConversationId {
+    let chat = from.client.set_encrypted_with(to.user(), true).unwrap();
+    from.client.send_to(to.user(), text).unwrap();
+    from.shows(chat, &[text]).await;
+    chat
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_later_device_of_the_sender_shows_who_cannot_read_until_she_sends_a_copy() {
+    let cluster = cluster().await;
+    let (tara, broken) = (Phone::new(&cluster, "tara", "laptop").await, Phone::new(&cluster, "carl", "old").await);
+    go_offline(&broken).await;
+    let chat = sends(&tara, &broken, "hello").await;
+    let carl = Phone::new(&cluster, "carl", "new").await;
+    message(&carl, chat, 1).await;
+    carl.client.clear_history(chat).unwrap();
+
+    let later = Phone::new(&cluster, "tara", "phone").await;
+    let id = message(&later, chat, 1).await.id;
+    let shown = async || (later.client.unreadable_by(id).unwrap(), message(&later, chat, 1).await.status);
+    becomes("the notice", (vec![carl.user()], MessageStatus::Delivered), shown).await;
+    let original = message(&tara, chat, 1).await.id;
+    becomes("it on her laptop", vec![carl.user()], async || tara.client.unreadable_by(original).unwrap()).await;
+    tara.client.send_again(original).unwrap();
+    carl.shows(chat, &["hello"]).await;
+    becomes("its end", (vec![], MessageStatus::Delivered), shown).await;
+
+    assert_eq!(carl.client.remove_device(broken.client.device_id()).unwrap(), DeviceRemoval::RefreshPasses);
+    broken.client.set_stage(Stage::Foreground);
+    let status = async || {
+        cluster
+            .ask_as(&broken.login.token, tertulia_test_support::Member::Router(1), "GET", "/v1/keys/devices", None)
+            .await
+            .unwrap()
+            .status
+    };
+    becomes("the old phone's token to be refused", 401, status).await;
+}
+
+#[tokio::test]
+async fn a_report_needs_two_members_and_reveals_no_block() {
+    let cluster = cluster().await;
+    let phone = async |name| Rest::new(&cluster, name, 1, 1).await;
+    let (tara, carl, stranger) = (phone("tara").await, phone("carl").await, phone("stranger").await);
+    let group = json!({ "temp_id": "g", "name": "all", "user_ids": [carl.login.user] });
+    let created = tara.ask("POST", "/v1/conversations", Some(group)).await;
+    let path = &format!("/v1/conversations/{}/kept", created["message"]["conversation_id"].as_str().unwrap());
+    let range = |reader: &Rest, sender: UserId| -> Value {
+        json!({ "reader_id": reader.login.user, "sender_id": sender, "from_seq": 2, "to_seq": 3, "state": "unreadable" })
+    };
+    let report = |reader, sender: &Rest| Some(json!({ "unreadable": range(reader, sender.login.user) }));
+    let of_tara = async || tara.ask("PATCH", path, Some(json!({}))).await["kept"]["unreadable"].take();
+
+    assert_eq!(stranger.refused("PATCH", path, report(&stranger, &tara)).await.1, "not_found");
+    assert_eq!(carl.refused("PATCH", path, report(&carl, &stranger)).await.1, "not_found");
+    assert_eq!(tara.refused("PATCH", path, report(&carl, &tara)).await.1, "bad_request");
+    let block = &format!("/v1/blocks/{}", tara.login.user);
+    for (method, expected) in [("PUT", Value::Null), ("DELETE", json!([range(&carl, tara.login.user)]))] {
+        carl.ask(method, block, None).await;
+        let is_listed = async || carl.ask("GET", "/v1/blocks", None).await["user_ids"] != json!([]);
+        becomes("the block", method == "PUT", is_listed).await;
+        carl.ask("PATCH", path, report(&carl, &tara)).await;
+        assert_eq!(of_tara().await, expected);
+    }
+    cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_supplied_secret_is_replaced_and_outlasts_its_loss_and_an_intruder() {
+    let cluster = cluster().await;
+    let [first, second, third, fourth] = [1, 2, 3, 4].map(|byte| RecoveryKey::from([byte; 32]));
+    let (tara, old) = (Phone::new(&cluster, "tara", "laptop").await, Phone::new(&cluster, "carl", "old").await);
+    old.client.supply_secret(&first, &[]).unwrap();
+    go_offline(&old).await;
+    let chat = sends(&tara, &old, "hello").await;
+    go_offline(&tara).await;
+
+    let carl = Phone::new(&cluster, "carl", "new").await;
+    assert!(carl.client.supply_secret(&second, &[]).is_err(), "it overwrites nothing");
+    carl.client.supply_secret(&second, std::slice::from_ref(&first)).unwrap();
+    carl.shows(chat, &["hello"]).await;
+    // A keychain that lags behind changes nothing, and then the app loses the secret.
+    for secret in [&first, &third] {
+        carl.client.supply_secret(secret, &[]).unwrap();
+    }
+    let tablet = Phone::new(&cluster, "carl", "tablet").await;
+    tablet.client.supply_secret(&third, &[]).unwrap();
+    tablet.shows(chat, &["hello"]).await;
+    assert_eq!(carl.client.backup_replacement().unwrap(), None);
+
+    go_offline(&carl).await;
+    Phone::new(&cluster, "carl", "intruder").await.client.create_backup().unwrap();
+    carl.client.set_stage(Stage::Foreground);
+    eventually("the question", async || carl.client.backup_replacement().ok()?).await;
+    carl.client.create_backup_with(&fourth).unwrap();
+    assert_eq!(carl.client.finish_backup(tertulia_test_support::DEADLINE).unwrap(), 0);
+    let last = Phone::new(&cluster, "carl", "last").await;
+    last.client.supply_secret(&fourth, &[]).unwrap();
+    last.shows(chat, &["hello"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_text_that_was_written_offline_is_encrypted_if_the_chat_is_by_then() {
+    let cluster = cluster().await;
+    let (tara, carl) = (Rest::new(&cluster, "tara", 1, 1).await, Phone::new(&cluster, "carl", "phone").await);
+    let group = carl.client.create_group("all", vec![tara.login.user]).unwrap();
+    message(&carl, group, 1).await;
+    go_offline(&carl).await;
+    let change = json!({ "temp_id": "on", "change": { "settings": { "encryption_on": true } } });
+    let owner = Rest::new(&cluster, "carl", 1, 1).await;
+    owner.ask("PATCH", &format!("/v1/conversations/{group}/settings"), Some(change)).await;
+    carl.client.send(group, "written offline").unwrap();
+    carl.client.set_stage(Stage::Foreground);
+    carl.shows(group, &["written offline"]).await;
+    let history = tara.ask("GET", &format!("/v1/conversations/{group}/messages"), None).await.to_string();
+    assert!(history.contains("ciphertext") && !history.contains("written offline"));
+}
