@@ -39,11 +39,11 @@ export class Directory {
     this.#server.close().closeAllConnections();
   }
 
-  /** Lists a recovery device whose keys it has made itself, and returns its id. */
-  async inventRecovery(user) {
+  /** Lists a recovery device whose keys it has made itself, and returns its id. That fits the backup's `header`, if one is given. */
+  async inventRecovery(user, header) {
     const [signing, identity, fallback] = [1, 2, 3].map(() => [...randomBytes(32)]);
     const account = await vodozemac.call("accountFrom", { signing, identity, fallback });
-    const device = await recoveryDeviceId(account.identityKey);
+    const device = await recoveryDeviceId(header ?? account.identityKey);
     this.recovery.set(user, { device_id: device, ...(await signedUpload({ vodozemac }, { user, device }, account)) });
     return device;
   }

@@ -28,6 +28,8 @@ async function send(world) {
   const peers = world.users.filter((it) => it !== user && canRead(it) && !it.blocks.has(user) && !user.blocks.has(it));
   const direct = peers.length > 0 && world.random(2) ? world.direct(user, world.pick(peers)) : null;
   if (!direct && !world.group.members.has(user)) return;
+  if (device.key && device.key !== user.recovery.key && device.accepted !== user.recovery.key)
+    await answerYes(world, device);
   const message = await world.send(device, direct ?? world.group);
   message.blockedBy = message.to.filter((it) => it.blocks.has(user));
   // The key of the session may have been sent during the block.
@@ -36,6 +38,14 @@ async function send(world) {
   for (const member of message.to) if (isCurrent(device)) member.recovery?.sent.add(message);
   // What a sender does right afterwards must not matter.
   await world.pick([signOut, breakDown, close, close, () => {}, () => {}, () => {}, () => {}])(world, device);
+}
+
+/** The user confirms that they have replaced their recovery key elsewhere. */
+async function answerYes(world, device) {
+  await world.close(device);
+  const { app } = await world.open(device);
+  await app.acceptReplacement(await eventually(`${device.name} to ask about the new key`, app.replacement));
+  device.accepted = device.user.recovery.key;
 }
 
 async function close(world, device = world.pick(world.working())) {

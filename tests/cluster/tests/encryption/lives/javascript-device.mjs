@@ -9,7 +9,7 @@ import { Profile } from "../../../../../client/web-encryption/tests/support/stor
 import { eventually } from "./eventually.mjs";
 
 const inRepository = (path) => new URL(`../../../../../${path}`, import.meta.url);
-const { WebSocket } = createRequire(inRepository("client/typescript/package.json"))("ws");
+export const { WebSocket } = createRequire(inRepository("client/typescript/package.json"))("ws");
 
 export const wasm = await WebAssembly.compile(readFileSync(inRepository("web/elements/vendor/vodozemac.wasm")));
 
@@ -68,6 +68,8 @@ export class JavaScriptDevice {
   setBlocked = (user, isBlocked) => this.#client.setBlocked(user, isBlocked);
   createBackup = () => this.#encryption.createBackup();
   restore = (key) => this.#encryption.restoreBackup(key);
+  replacement = async () => (await this.#encryption.backupReplacement())?.id;
+  acceptReplacement = (id) => this.#encryption.acceptReplacement(id);
   notInBackup = () => this.#encryption.notInBackup();
   remove = (device) => this.#encryption.devices.forget(device);
   safetyNumber = (user) => this.#encryption.devices.safetyNumber(user);

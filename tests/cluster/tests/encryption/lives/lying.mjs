@@ -1,9 +1,12 @@
 // Lives in one group with a directory that lies, and the keys that it must not get (docs/concepts/threat-model.md).
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 
+import { newBackup } from "../../../../../client/web-encryption/src/crypto/recovery.js";
 import { Directory } from "./directory.mjs";
 import { eventually } from "./eventually.mjs";
+import { rest } from "./world.mjs";
 
 const SPIES_MAX = 3;
 
@@ -36,7 +39,7 @@ async function send(world) {
   for (const user of world.users) {
     const id = directory.recovery.get(user.id)?.device_id;
     const isChecked =
-      isVerifiedOnly || (user === device.user ? compared.size > 0 || user.hasSecret === device : compared.has(user));
+      isVerifiedOnly || (user === device.user ? compared.size > 0 || device.hadSecret : compared.has(user));
     const isDenied = removed.has(id) || (id === user.inventedRecovery && isChecked);
     const isGiven = letters.some((it) => it.device_id === id);
     assert.ok(!(isDenied && isGiven), `the key of ${message.text} went to a false recovery device of ${user.name}`);
@@ -76,7 +79,7 @@ export const STEPS = {
       const old = user.hasSecret === device && world.directory.published.get(user.id);
       world.tell(`${device.name} makes a recovery key${old ? ", and the old recovery device stays listed" : ""}`);
       await device.app.createBackup();
-      user.hasSecret = device;
+      [user.hasSecret, device.hadSecret] = [device, true];
       if (!old) return;
       world.directory.recovery.set(user.id, old);
       device.removed.add(old.device_id);
@@ -88,6 +91,17 @@ export const STEPS = {
       const user = world.pick(world.users);
       world.tell(`the server invents a recovery device of ${user.name}`);
       user.inventedRecovery = await world.directory.inventRecovery(user.id);
+    },
+  ],
+  replaceBackup: [
+    2,
+    async (world) => {
+      const user = world.pick(world.users.filter((it) => it.hasSecret));
+      if (!user) return;
+      world.tell(`the server replaces the backup of ${user.name}`);
+      const body = JSON.stringify((await newBackup(randomBytes(32), null, null)).header);
+      await rest(user, "PUT", "keys/backup", { body });
+      [user.hasSecret, user.inventedRecovery] = [null, await world.directory.inventRecovery(user.id, body)];
     },
   ],
   inventDevice: [

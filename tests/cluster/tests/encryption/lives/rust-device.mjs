@@ -15,17 +15,21 @@ import { eventually } from "./eventually.mjs";
 const folder = mkdtempSync(join(tmpdir(), "lives-"));
 process.on("exit", () => rmSync(folder, { recursive: true }));
 
-/** By the path of their Python. */
+/** By the path of their Python, and how far their own clock is ahead. */
 const hosts = new Map();
 
-function startHost(python) {
+function hostOf(python, aheadMs = 0) {
+  const name = `${python} ${aheadMs}`;
+  if (!hosts.has(name)) hosts.set(name, startHost(python, clock.aheadMs + aheadMs));
+  return hosts.get(name);
+}
+
+function startHost(python, aheadMs) {
   const faked = { LD_PRELOAD: "/usr/$LIB/faketime/libfaketimeMT.so.1", FAKETIME_DONT_FAKE_MONOTONIC: "1" };
-  const env = { ...process.env, ...faked, FAKETIME: `+${clock.aheadMs / 1_000}` };
+  const env = { ...process.env, ...faked, FAKETIME: `${aheadMs < 0 ? "" : "+"}${aheadMs / 1_000}` };
   const script = fileURLToPath(new URL("rust_devices.py", import.meta.url));
   const child = spawn(python, [script], { env, stdio: ["pipe", "pipe", "inherit"] });
-  const host = { child, answers: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
-  hosts.set(python, host);
-  return host;
+  return { child, answers: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
 }
 
 /** The next ones start at the clock's new time. */
@@ -38,19 +42,18 @@ export async function stopHosts() {
 }
 
 export class RustDevice {
-  #account;
   #python;
   #database = join(folder, `${randomUUID()}.db`);
   #id;
 
   constructor(account, python) {
-    this.#account = account;
+    this.account = account;
     this.#python = python;
   }
 
   /** Calls a function of `rust_devices.py`, or else a method of the client. */
-  async #call(name, ...values) {
-    const { child, answers } = hosts.get(this.#python) ?? startHost(this.#python);
+  async call(name, ...values) {
+    const { child, answers } = hostOf(this.#python, this.account.aheadMs);
     child.stdin.write(`${JSON.stringify([this.#database, name, values])}\n`);
     const { ok, error } = JSON.parse((await answers.next()).value);
     if (error) throw new Error(`${name}: ${error}`);
@@ -59,32 +62,34 @@ export class RustDevice {
 
   /** Resolves with the device's id once it is published. */
   async open() {
-    const { url, userId, token } = this.#account;
-    this.#id = await this.#call("open", `${url.replace("http", "ws")}/v1/ws`, userId, token);
-    await eventually("its keys to be published", () => this.#call("is_published"));
+    const { url, userId, token, alwaysEncrypts = true } = this.account;
+    this.#id = await this.call("open", `${url.replace("http", "ws")}/v1/ws`, userId, token, alwaysEncrypts);
+    await eventually("its keys to be published", () => this.call("is_published"));
     return this.#id;
   }
 
   async signOut() {
-    await this.#call("forget_key_device", this.#id);
+    await this.call("forget_key_device", this.#id);
     await this.close();
   }
 
   async remove(device) {
     // Only the removal of a listed device is signed.
-    await this.#call("list_devices");
-    await this.#call("forget_key_device", device);
+    await this.call("list_devices");
+    await this.call("forget_key_device", device);
   }
 
-  close = () => this.#call("close");
-  events = (id) => this.#call("events", id);
-  send = ({ id, peer }, text) => (peer ? this.#call("send_to", peer, text) : this.#call("send", id, text));
-  setBlocked = (user, isBlocked) => this.#call(isBlocked ? "block" : "unblock", user);
-  createBackup = () => this.#call("create_backup");
-  restore = (key) => this.#call("restore_backup", key);
-  notInBackup = () => this.#call("not_in_backup");
-  safetyNumber = (user) => this.#call("safety_number", user);
-  verify = (user, number) => this.#call("verify", user, number);
-  verification = (user) => this.#call("verification_name", user);
-  setVerifiedOnly = () => this.#call("set_verified_only", true);
+  close = () => this.call("close");
+  events = (id) => this.call("events", id);
+  send = ({ id, peer }, text) => (peer ? this.call("send_to", peer, text) : this.call("send", id, text));
+  setBlocked = (user, isBlocked) => this.call(isBlocked ? "block" : "unblock", user);
+  createBackup = () => this.call("create_backup");
+  restore = (key) => this.call("restore_backup", key);
+  replacement = () => this.call("replacement_id");
+  acceptReplacement = (id) => this.call("accept_replacement", id);
+  notInBackup = () => this.call("not_in_backup");
+  safetyNumber = (user) => this.call("safety_number", user);
+  verify = (user, number) => this.call("verify", user, number);
+  verification = (user) => this.call("verification_name", user);
+  setVerifiedOnly = () => this.call("set_verified_only", true);
 }

@@ -19,9 +19,9 @@ class Token(tertulia.TokenProvider):
         return self.value
 
 
-def open_client(database, url, user_id, token):
+def open_client(database, url, user_id, token, always):
     options = tertulia.ClientOptions(
-        database=database, user_id=user_id, routers=[url], platform="python", version="1.0", always_encrypt=True
+        database=database, user_id=user_id, routers=[url], platform="python", version="1.0", always_encrypt=always
     )
     client = clients[database] = tertulia.TertuliaClient.open(options, Token(token))
     client.foreground()
@@ -46,6 +46,8 @@ def events(database, conversation_id):
         {
             "seq": it.seq,
             "text": it.text,
+            "isMessage": it.kind.name == "MESSAGE" and it.deleted_at_ms is None,
+            "isRead": it.status.name == "READ",
             "unreadableBy": unreadable_by(it.id) if it.sender_id == client.user_id() else [],
         }
         for it in client.messages(conversation_id, None, PAGE)
@@ -58,6 +60,8 @@ FUNCTIONS = {
     "close": lambda database: clients.pop(database).close(),
     "is_published": is_published,
     "events": events,
+    "supply_secret": lambda database, secret: clients[database].supply_secret(bytes.fromhex(secret), []),
+    "replacement_id": lambda database: getattr(clients[database].backup_replacement(), "id", None),
     "list_devices": lambda database: len(clients[database].key_devices(clients[database].user_id())),
     "verification_name": lambda database, user_id: clients[database].verification(user_id).name.lower(),
 }
