@@ -3,23 +3,17 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { after, test } from "node:test";
 
 import { newUlid } from "../../client/typescript/src/index.js";
 import { launch } from "./support/chromium.mjs";
-import { encryptingPage, press } from "./support/encrypting-page.mjs";
-import { User, choose, messageWith, openConversation, openPage, rowOf, violations, write } from "./support/stage.mjs";
+import { encryptingPage, keepKey, press, see } from "./support/encrypting-page.mjs";
+import { User, choose, messageWith, openConversation, openPage, rowOf, write } from "./support/stage.mjs";
 
 const browser = await launch();
 after(() => browser.close());
 
 const DRAWING = '<svg xmlns="http://www.w3.org/2000/svg"><script>document.title = "secret"</script></svg>';
-
-async function see(page, state) {
-  await page.screenshot({ path: join(import.meta.dirname, `../../target/screenshots/page-${state}.png`) });
-  assert.deepEqual(await violations(page), []);
-}
 
 test("a group requires encryption, and another browser reads it with the recovery key", async () => {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
@@ -74,7 +68,9 @@ test("a group requires encryption, and another browser reads it with the recover
   await Promise.all([page.waitForResponse(isBackedUp), press(page, "Create a recovery key")]);
   const recoveryKey = await page.getByTestId("recovery-key").innerText();
   await see(page, "recovery-key");
-  await press(page, "I have saved it");
+  const [keyFile] = await Promise.all([page.waitForEvent("download"), press(page, "Save as a file")]);
+  assert.equal((await (await keyFile.createReadStream()).toArray()).join(""), `${recoveryKey}\n`);
+  await keepKey(page);
   await page.getByTestId("keys-notice").waitFor({ state: "hidden" });
   for (const name of ["Settings", "Sign out", "Sign out"]) await press(page, name);
   await page.getByTestId("login-name").waitFor();
@@ -87,15 +83,13 @@ test("a group requires encryption, and another browser reads it with the recover
   const without = await openPage(browser, again);
   await openConversation(without, "Trip");
   const unread = async () => (await again.call("GET", "/v1/conversations")).conversations[0].unread;
-  await press(without, "Set up");
-  await see(without, "encryption-offer");
-  await press(without, "Turn on in this browser");
   await without.getByTestId("keys-notice").getByRole("button", { name: "Restore" }).click();
   await press(without, "I lost my key");
-  await without.getByText("Nobody can recover it for you").waitFor();
+  await without.getByText("Do you still have a device").waitFor();
   await see(without, "lost-key");
-  await press(without, "Go back");
+  await press(without, "Restore");
   await without.getByRole("textbox", { name: "Recovery key" }).fill(recoveryKey);
+  await see(without, "enter-key");
   assert.equal(await unread(), 1, "a message that this browser cannot read yet");
   await press(without, "Restore");
   await messageWith(without, /^A secret$/).waitFor();
@@ -205,7 +199,22 @@ test("a member who had no device sees one line, and the sender sends again", asy
   await other.getByText("2 messages cannot be read on this device. You can ask for them to be sent again.").waitFor();
   await see(other, "unreadable");
   await messageWith(page, "Second").getByRole("button", { name: "Send again" }).click();
+  await page
+    .getByTestId("confirm")
+    .getByText(/a new device of .?Bruno/)
+    .waitFor();
+  await see(page, "send-again");
+  await page.getByTestId("confirm-yes").click();
   await messageWith(other, "Second").waitFor();
   await page.getByTestId("unreadable-by").nth(1).waitFor({ state: "detached" });
   assert.equal(await messageWith(other, "First").count(), 0);
+
+  const later = await encryptingPage(browser, await User.named("Ana", ana.account.login));
+  await openConversation(later, "Trip");
+  await later.getByText("Bruno cannot read this message.").waitFor();
+  await see(later, "unreadable-by-later");
+  await messageWith(page, "First").getByRole("button", { name: "Send again" }).click();
+  await page.getByTestId("confirm-yes").click();
+  await later.getByTestId("unreadable-by").waitFor({ state: "detached" });
+  await other.getByText("You can ask for").waitFor({ state: "detached" });
 });

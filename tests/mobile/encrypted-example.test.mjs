@@ -96,7 +96,7 @@ test("a group lasts through an offline restart, a removed member and a lost phon
   await phone.role("checkbox", /^Require encryption/).click();
   await phone.see("encryption-new-group");
   await phone.tap("Create");
-  await phone.button(/^Only the people/).waitFor();
+  await phone.button(/^Messages in this chat/).waitFor();
   await openConversation(page, "Trip");
   const { conversations } = await dora.call("GET", "/v1/conversations");
   const id = conversations.find((it) => it.name === "Trip").conversation_id;
@@ -153,7 +153,7 @@ test("a group lasts through an offline restart, a removed member and a lost phon
   assert.equal(await next.page.getByText(/recovery key|cannot be read/i).count(), 0);
 
   await next.tap("Back", "Settings", "Your devices", /^Web/, "Remove device");
-  await next.shows(/will not be able to read/);
+  await next.shows(/may stay signed in/);
   await next.tap("Remove device", "Protect new messages");
   await next.shows("Your new messages are protected");
   assert.equal((await (await fetch(`${api}/chat-secrets/${ana.id}`)).json()).length, 2);

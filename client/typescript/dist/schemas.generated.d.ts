@@ -407,6 +407,8 @@ export type Kept = {
     version: number;
     /** The read marks of threads, highest first. */
     threads_read: ThreadMark[];
+    /** Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none. */
+    unreadable?: UnreadableRange[];
     pinned: boolean;
     archived: boolean;
     /** Hides the conversation until it has an event after this one. 0: not hidden. */
@@ -613,6 +615,7 @@ export type Reactions = {
     /** Whether the reader is one of them. */
     mine: boolean;
 };
+export type Readability = "unreadable" | "sent_again" | "readable";
 export type Receipt = {
     conversation_id: string;
     user_id: string;
@@ -885,6 +888,16 @@ export type Timer = {
  * What starts a timer.
  */
 export type TimerStart = "sending" | "reading";
+/** A sender's encrypted messages that a reader cannot decrypt. */
+export type UnreadableRange = {
+    reader_id: string;
+    sender_id: string;
+    /** The first of the messages. */
+    from_seq: number;
+    /** The last of them. */
+    to_seq: number;
+    state: Readability;
+};
 /** What the server accepts as attachments. */
 export type UploadRules = {
     /** The largest file. */

@@ -50,6 +50,7 @@ export const defaultSettings = () => ({
 export const defaultKept = () => ({
   version: 0,
   threads_read: [],
+  unreadable: [],
   pinned: false,
   archived: false,
   hidden_seq: 0,

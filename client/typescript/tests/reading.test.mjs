@@ -1,6 +1,7 @@
 // The read mark moves over what was shown and could be read.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { lastRead } from "../src/model/reading.js";
@@ -14,10 +15,11 @@ const TIMER = { timer: { after_s: 30, from: "reading" } };
 const ENCRYPTED = { content: undefined, ciphertext: "AAAA", algorithm: "tertulia.megolm.v1" };
 
 test("the rule, for each kind of message", () => {
-  const VISIBILITIES = { n: "nothing", s: "shown", u: "unshown", x: "unreadable", l: "locked" };
+  const VISIBILITIES = { n: "nothing", s: "shown", u: "unshown", k: "unreadable", l: "locked" };
   // A capital has a timer. The screen has come down to the bar, and the number is how many the mark passes.
-  const cases = { "uus|": 3, "ss|u": 2, "s|ss": 3, "s|sus": 2, "sUs|": 1, "SS|": 2, "sx|": 1, "sxs|": 3, "sXs|": 1 };
-  Object.assign(cases, { "sls|": 1, "sxn|": 1, "sN|n": 2, "x|s": 2, "|n": 0, "u|": 1 });
+  const cases = { "uus|": 3, "s|ss": 3, "s|sus": 2, "skn|": 1, "sN|n": 2, "k|s": 2, "|n": 0, "u|": 1 };
+  const { marks } = JSON.parse(readFileSync(new URL("../../vectors/reading.json", import.meta.url)));
+  for (const [messages, count] of Object.entries(marks)) cases[messages.replace(/u*$/, "|$&")] = count;
   for (const [messages, count] of Object.entries(cases)) {
     const letters = [...messages.replace("|", "")];
     const events = letters.map((letter, at) => message(at + 1, letter === letter.toUpperCase() ? TIMER : {}));
@@ -153,4 +155,39 @@ test("a group's late readers are fetched when it opens again", async (t) => {
   bruno.read_seq = 2;
   client.show(group);
   await until("the ticks", () => group.progress(2) === "read" && group.members.get(BRUNO).read_seq === 2);
+});
+
+/** The server answers reports only once `answer` is called. */
+async function withCiphertext(t) {
+  const world = await opened(t, [ENCRYPTED, ENCRYPTED], { welcome: { level: 19 } });
+  const { answers, server } = world;
+  answers["conversation:keep"] = () => ({ type: "error", data: { code: "unavailable", retryable: true } });
+  const answer = () => (answers["conversation:keep"] = ({ unreadable }) => ok({ kept: { version: 1, unreadable: unreadable && [unreadable] } }));
+  return { ...world, answer, heard: (type) => server.heardOf(type).map((it) => it.data) };
+}
+
+test("a mark over unreadable messages waits for their report, also in a write and after a restart", async (t) => {
+  const { client, conversation, answer, heard, open, connect } = await withCiphertext(t);
+  markAsRead(client, conversation);
+  await client.send(conversation, ENCRYPTED);
+  await until("the write and the report", () => heard("dm:send").length * heard("conversation:keep").length > 0);
+  assert.deepEqual([conversation.unread, heard("dm:send")[0].seen_seq], [0, 0]);
+  const range = { reader_id: ME, sender_id: ANA, from_seq: 1, to_seq: 2, state: "unreadable" };
+  assert.deepEqual(heard("conversation:keep")[0].unreadable, range);
+
+  await client.stop();
+  const before = heard("conversation:keep").length;
+  await connect(await open({ previews: false }));
+  await until("further attempts", () => heard("conversation:keep").length > before + 2);
+  assert.deepEqual(heard("dm:read"), []);
+  answer();
+  await until("the mark", () => heard("dm:read").length > 0);
+});
+
+test("clearing a history reports its unreadable messages first", async (t) => {
+  const { client, conversation, answer, heard } = await withCiphertext(t);
+  answer();
+  await client.clear(conversation);
+  await until("both", () => heard("conversation:keep").length === 2);
+  assert.deepEqual(heard("conversation:keep").map((it) => it.unreadable?.to_seq ?? it.change), [2, { cleared_seq: 2 }]);
 });

@@ -91,10 +91,10 @@ test("a new device restores, and offers that again when another device replaces 
   await until("the offer", () => keys.getSnapshot().offer?.hint === "offerRestore");
 });
 
-test("a device without the key replaces it only after the user has said that it is lost", () => {
+test("a device without the key replaces it only after the user has said that it is lost, and confirmed", () => {
   assert.deepEqual(
     STEPS.map((step) => actionsOf("locked", step)),
-    [["restore"], ["replace"], ["restore"], ["restore"], ["restore"]],
+    [["restore"], [], ["replace"], ["restore"], ["restore"]],
   );
   assert.deepEqual(actionsOf("used", "removed"), ["replace"]);
 });

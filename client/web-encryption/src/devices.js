@@ -15,6 +15,10 @@ import * as trust from "./rules/trust.js";
  * @typedef {{ id: string, name: string | null, signingKey: string, state: "known" | "gone" | "refused",
  *   isVerified: boolean, seenAtMs: number }} KnownDevice
  */
+/** @typedef {{ sign_in_id: string, current: boolean, refresh_passes: boolean }} DeviceSignIn */
+
+/** From this level on, the server records each device's sign-in. */
+const SIGN_INS_LEVEL = 19;
 
 export class Devices {
   #vault;
@@ -48,6 +52,24 @@ export class Devices {
   }
 
   /**
+   * The sign-ins of this user's devices, by the devices' ids, as far as the server knows them. It needs a connection.
+   * @returns {Promise<Map<string, DeviceSignIn>>}
+   */
+  async signIns() {
+    const { host, server } = this.#parts().shared;
+    const devices = (host.level?.() ?? 0) < SIGN_INS_LEVEL ? [] : await server.ownDevices();
+    return new Map(devices.flatMap(({ device_id: id, sign_in: signIn }) => (signIn ? [[id, signIn]] : [])));
+  }
+
+  /** This user's recovery device, as the server last listed it. Whoever has its secret can read. */
+  recovery() {
+    return this.#vault.transact(async (tx) => {
+      const { recovery } = await contactOf(tx, tx.me.user);
+      return recovery ? { id: recovery.id, seenAtMs: recovery.seenAtMs } : null;
+    });
+  }
+
+  /**
    * Those of these users who have an unverified device that came after their first ones, and after `acknowledge`. A recovery
    * device counts unless one of their devices has approved it. It does not ask the server.
    */
@@ -56,7 +78,9 @@ export class Devices {
       const users = [];
       for (const user of userIds.map(String)) {
         const contact = await contactOf(tx, user);
-        const sinceMs = contact.acknowledgedAtMs ?? Math.min(...withRecovery(contact).map((it) => it.seenAtMs));
+        // The user's own first device is this one, so any that an earlier list lacked is new.
+        const since = isSameUser(user, tx.me.user) ? "absentAtMs" : "seenAtMs";
+        const sinceMs = contact.acknowledgedAtMs ?? Math.min(...withRecovery(contact).map((it) => it[since]));
         const isApproved = trust.isRecoveryApproved(tx, contact);
         const devices = isApproved ? contact.devices : withRecovery(contact);
         const later = devices.filter((it) => (isKnown(it) || it.wasNeverListed) && it.seenAtMs > sinceMs);

@@ -15,6 +15,7 @@ import { refused } from "./errors.js";
 import { adderOf } from "./rules/additions.js";
 import { notInBackup } from "./rules/backup.js";
 import { inboundAt, inboundKey } from "./rules/inbound.js";
+import { acceptRecovery } from "./rules/recovery.js";
 import { isVerifiedDevice } from "./rules/trust.js";
 import { Vault } from "./storage/vault.js";
 
@@ -180,7 +181,7 @@ export class PortableEncryption {
 
   /** The members who cannot read a message of this user. Timeline items have it as `unreadableBy`. */
   unreadableBy(/** @type {Event} */ event) {
-    return this.#parts.unreadable.by(event);
+    return this.#parts.shared.host.unreadable?.by(event) ?? [];
   }
 
   /**
@@ -189,7 +190,7 @@ export class PortableEncryption {
    * @returns {Promise<import("tertulia-client").Outgoing>}
    */
   async sendAgain(/** @type {Event} */ event) {
-    const { client } = this.#parts.shared;
+    const { client, host, notices } = this.#parts.shared;
     const conversation = client.conversation(event.conversation_id);
     if (!conversation || event.sender_id !== client.userId)
       throw refused("not_found", "the user has sent no such message");
@@ -203,6 +204,7 @@ export class PortableEncryption {
       encrypts: true,
     };
     const item = await client.send(conversation, /** @type {Content} */ (content));
+    await host.unreadable?.sentAgain(event, this.unreadableBy(event)).catch((error) => notices.failed(error));
     await this.#parts.unreadable.sentAgain(event);
     return item;
   }
@@ -316,6 +318,26 @@ export class PortableEncryption {
   async replaceSuppliedSecret() {
     if (!this.#parts.secret) throw new TypeError("the option recoverySecret is not set");
     return this.#parts.secret.replace();
+  }
+
+  /**
+   * The backup that has replaced the one which this device used, unless the user has accepted it. Until they have, or have entered
+   * its key, this device gives keys to neither. `atMs` is what the other device claims.
+   */
+  async backupReplacement() {
+    const { recovery, secret } = this.#parts;
+    return !secret || secret.isOfAnother ? recovery.replacement() : null;
+  }
+
+  /** The user has made that replacement. */
+  acceptReplacement(/** @type {string} */ id) {
+    return this.#vault.transact((tx) => acceptRecovery(tx, id));
+  }
+
+  /** They have not. Sign out the other devices first. Resolves with a new recovery key, unless the app supplies the secret. */
+  async rejectReplacement() {
+    const { secret } = this.#parts;
+    return secret ? void (await secret.takeOver()) : this.createBackup();
   }
 
   /** Uploads what the backup lacks now, as before a sign-out. Resolves with the number of sessions that it still lacks. */

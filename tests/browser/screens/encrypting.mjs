@@ -71,7 +71,7 @@ export const scenes = {
     await phone.role("dialog").getByRole("button", { name: "Restore" }).click();
     await phone.message(/^Omar: From before the new phone/).waitFor();
 
-    await phone.tap(/^Only the people/, "Safety number");
+    await phone.tap(/^Messages in this chat/, "Safety number");
     assert.equal(await digitsOf(phone, "Safety number"), await laptop.encryption.devices.safetyNumber(ana.id));
     await phone.see("encryption-number");
     await phone.tap("The numbers match");
@@ -83,7 +83,7 @@ export const scenes = {
     await phone.see("encryption-new-device");
     await phone.tap("Verify");
     await phone.shows(/has changed since you verified/);
-    await phone.tap("Close", "Dismiss", /^Only the people/, "Your devices");
+    await phone.tap("Close", "Dismiss", /^Messages in this chat/, "Your devices");
     await phone.button(/^Tablet/).waitFor();
     await phone.see("encryption-devices");
     await phone.tap(/^Tablet/);
@@ -92,13 +92,15 @@ export const scenes = {
     await phone.tap("The numbers match", /^Tablet.*approved$/, "Remove device");
     await phone
       .role("dialog", "Tablet")
-      .getByText(/will not be able to read/)
+      .getByText(/may stay signed in/)
       .waitFor();
+    await phone.see("encryption-device-removal");
     await phone.tap("Remove device");
     await phone.shows(/If that device was lost or stolen/);
     await phone.see("encryption-device-removed");
     await phone.tap("Not now", "Back", "Settings", "Your devices");
-    await phone.shows("You have no other devices.");
+    await phone.shows(/^Opens your messages on any device/);
+    assert.equal(await phone.button(/^Tablet/).count(), 0);
 
     await phone.tap("Close", "Recovery key", "Create a new recovery key");
     await phone.shows(/replaces the old one/);

@@ -32,6 +32,7 @@ const Base = globalThis.HTMLElement ?? Object;
  * @fires {CustomEvent<{ status: Status }>} tertulia-status - `status` has changed.
  * @fires {CustomEvent<{ count: number }>} tertulia-unread - The number of unread messages has changed.
  * @fires {CustomEvent<Problem>} tertulia-error - A setting is wrong, or the token could not be fetched.
+ * @fires {CustomEvent<{ deviceId: string | null, signInId: string | null, signedOutOthers: boolean, refreshPasses: boolean }>} tertulia-device-removed - The user has removed another device, or signed out all others. One element of the page sends it.
  * @fires {CustomEvent<null>} tertulia-signed-out - The user has signed out, in this tab or another.
  * @csspart badge - A count of unread messages.
  * @cssprop --tertulia-accent - Buttons, links and badges. The next four follow from it.

@@ -42,12 +42,6 @@ export async function openEncryption(account, report) {
   const recoverySecret = account.recoverySecret ? supplied : undefined;
   const options = { userId, recoverySecret, deviceName: nameOfBrowser(), storesText: true, replacesLostKeys: true };
   const device = await Encryption.open({ ...options, wasm: new URL("../vendor/vodozemac.wasm", import.meta.url) });
-  const waiting = new WeakSet();
-  device.on("waiting", (item, reason) => {
-    if (!("detail" in reason && reason.detail === "no_device") || waiting.has(item)) return;
-    waiting.add(item);
-    toast(t.web.waitingForKeys);
-  });
   device.on("error", async (error) => {
     if (recoverySecret && (await device.notInBackup().catch(() => 0)) === null)
       report({

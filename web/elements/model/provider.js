@@ -5,6 +5,7 @@
 import { SHARED_TYPES, invalidOption } from "../options.js";
 import { asVisitor } from "../tertulia-client/rooms/index.js";
 import { validLocale } from "../tertulia-client/views/index.js";
+import { keysView } from "../tertulia-client/views/index.js";
 import { toast } from "../ui/announce.js";
 import { contentRules, setLanguage, t } from "../words/texts.js";
 import { diagnose } from "./diagnose.js";
@@ -88,6 +89,12 @@ class Provider {
   retry() {
     this.#credentials = [];
     this.update();
+  }
+
+  /** Makes this browser one of the user's devices. */
+  turnOnEncryption(/** @type {string} */ userId) {
+    browserStorage.setItem(encryptionFlag(userId), "1");
+    this.retry();
   }
 
   #retryLater() {
@@ -265,6 +272,10 @@ class Provider {
       client.on("change", () => client.stoppedBy === "signed_out" && this.status === "ready" && changed()),
       notifyOfMessages(client, (place) => [...this.#consumers].some((it) => it.open(place))),
     );
+    if (session.encryption) {
+      const keys = keysView(client, session.encryption);
+      session.onClose(keys.onRemoved((removed) => [...this.#consumers].at(0)?.emit("device-removed", removed)));
+    }
     session.start();
     this.#showClient();
   }

@@ -1,6 +1,7 @@
 // What can be done with a conversation as a whole: from the list, and from its own bar.
 
 import { infoOf } from "../model/rights.js";
+import { offersEncryption } from "../model/session.js";
 import {
   MUTE_SECONDS,
   conversationActions,
@@ -92,10 +93,12 @@ export function openConversationMenu(app, conversation, anchor) {
     conversation.exists &&
       infoOf(client, conversation).may.change &&
       menuEntry("timer", "timer", openTimer, { testid: "menu-timer" }),
-    encryption &&
+    offersEncryption(app) &&
       infoOf(client, conversation).mayEncrypt &&
-      menuEntry("encrypt", "lock", () =>
-        confirmed(offer, () => attempt(turnOnEncryption(client, encryption, conversation))),
+      menuEntry("encrypt", "lock", async () =>
+        encryption
+          ? confirmed(offer, () => attempt(turnOnEncryption(client, encryption, conversation)))
+          : (await import("./encryption-dialog.js")).openEncryptionDialog(app, conversation),
       ),
     ...keepItems(app, conversation, anchor),
     allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),

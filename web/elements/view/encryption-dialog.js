@@ -1,10 +1,9 @@
 // Turns encryption on in this browser, and then leads to the safety number, the devices and the recovery key.
 
 import { provider } from "../model/provider.js";
-import { encryptionFlag } from "../model/session.js";
-import { browserStorage } from "../model/storage.js";
-import { isolated, isSecretSupplied, keysView } from "../tertulia-client/views/index.js";
-import { openDialog } from "../ui/dialog.js";
+import { isolated, isSecretSupplied, keysView, withUnverifiedDevices } from "../tertulia-client/views/index.js";
+import { attempt } from "../ui/announce.js";
+import { confirmed, openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
 import { entryButton } from "../ui/menu.js";
 import { nameOf } from "../words/names.js";
@@ -30,9 +29,24 @@ export function openEncryptionDialog({ client, encryption }, conversation) {
   openDialog({ title: t.web.endToEnd, testid: "encryption-dialog" }, ...content);
 }
 
+/**
+ * Sends a message again. It asks first if a device that the user has not verified would get it.
+ * @param {App} app
+ * @param {MessageRow} message
+ */
+export async function sendAgain({ client, encryption }, message) {
+  const { event } = message;
+  if (!encryption || !event) return;
+  const names = (await withUnverifiedDevices(encryption.devices, message)).map((it) => isolated(nameOf(client, it)));
+  if (names.length === 0) return void (await encryption.sendAgain(event));
+  const text = format(t.encryption.sendAgainHint, { name: names.join(", ") });
+  confirmed({ title: t.sendAgain, text, action: t.sendAgain }, () => attempt(encryption.sendAgain(event)));
+}
+
 function entries(/** @type {KeysView} */ keys) {
-  const { devices, recoveryKey } = t.encryption;
+  const { devices, recoveryKey, keptByApp } = t.encryption;
   return [
+    isSecretSupplied(keys.getSnapshot().recovery) && h("p", {}, keptByApp),
     entryButton({ id: "devices", label: devices, icon: "sliders", run: () => openDevicesDialog(keys) }),
     !isSecretSupplied(keys.getSnapshot().recovery) &&
       entryButton({ id: "recoveryKey", label: recoveryKey, icon: "lock", run: () => openRecoveryDialog(keys) }),
@@ -41,13 +55,10 @@ function entries(/** @type {KeysView} */ keys) {
 
 function offer(/** @type {string} */ userId) {
   if (!isSecureContext) return [h("p", {}, t.web.needsHttps)];
-  const onclick = () => {
-    browserStorage.setItem(encryptionFlag(userId), "1");
-    provider.retry();
-  };
+  const onclick = () => provider.turnOnEncryption(userId);
   return [
     h("p", {}, t.web.turnOnHint),
-    h("p", {}, t.web.turnOnWarning),
+    h("small", {}, t.web.turnOnWarning),
     button({ class: "primary", onclick }, t.web.turnOn),
   ];
 }

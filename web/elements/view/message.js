@@ -294,10 +294,14 @@ export class MessageView {
   }
 
   #drawUnreadableBy(/** @type {MessageRow} */ item) {
-    const [{ client, encryption }, { event }] = [this.#in.app, item];
-    const text = unreadableByText(client, words, item);
-    const may = text !== "" && !item.isDeleted && maySendAgain(infoOf(client, this.#in.conversation));
-    const sendAgain = may && encryption && event ? () => encryption.sendAgain(this.#item.event ?? event) : undefined;
+    const { app, conversation } = this.#in;
+    const text = unreadableByText(app.client, words, item);
+    const may =
+      text !== "" &&
+      !item.isDeleted &&
+      item.decryptState === "decrypted" &&
+      maySendAgain(infoOf(app.client, conversation));
+    const sendAgain = may ? async () => (await import("./encryption-dialog.js")).sendAgain(app, this.#item) : undefined;
     redraw(this.#unreadable, [text, may], () => [text && unreadableByLine(text, sendAgain)]);
   }
 

@@ -1,17 +1,24 @@
 // Creates, restores or replaces the recovery key, whichever applies.
 
-import { recoveryPage, signOutAdvice } from "../tertulia-client/views/index.js";
+import { isKeyKept, recoveryPage, signOutAdvice } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { button, fill, h, redraw, setText } from "../ui/dom.js";
 import { errorLine, field } from "../ui/fields.js";
 import { choosing } from "../ui/menu.js";
 import { encryptionRefusalText } from "../words/refusals.js";
-import { t } from "../words/texts.js";
+import { format, t, words } from "../words/texts.js";
 
 /** @typedef {import("../tertulia-client/views/index.js").RecoveryChoice} Choice */
 /** @typedef {import("../tertulia-client/views/index.js").RecoveryStep} Step */
 
+const KEY_FIELD = {
+  required: true,
+  autocomplete: "off",
+  autocapitalize: "characters",
+  spellcheck: "false",
+  dir: "ltr",
+};
 const CLASSES = { primary: "primary", danger: "primary danger", secondary: "secondary", link: "link" };
 
 /**
@@ -20,7 +27,12 @@ const CLASSES = { primary: "primary", danger: "primary danger", secondary: "seco
  */
 export function openRecoveryDialog(keys, step = "start") {
   const [body, error] = [h("div", { class: "form", tabindex: -1 }, h("p", {}, t.loading)), errorLine()];
-  const typed = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false", dir: "ltr" });
+  const typed = h("textarea", { rows: 3, ...KEY_FIELD });
+  typed.addEventListener("keydown", (event) => {
+    if (event.key !== "Enter" || event.isComposing) return;
+    event.preventDefault();
+    typed.form?.requestSubmit();
+  });
   const title = step === "removed" ? t.encryption.deviceRemoved : t.encryption.recoveryKey;
   const open = () => openDialog({ title, testid: "recovery-dialog" }, body, error);
   let dialog = open();
@@ -28,7 +40,7 @@ export function openRecoveryDialog(keys, step = "start") {
 
   /** The button that had the focus is gone. */
   const show = (/** @type {import("../ui/dom.js").Child[]} */ ...content) =>
-    (fill(body, ...content).querySelector("input") ?? body).focus();
+    (fill(body, ...content).querySelector("textarea") ?? body.querySelector("input") ?? body).focus();
 
   async function load() {
     setText(error, "");
@@ -41,6 +53,8 @@ export function openRecoveryDialog(keys, step = "start") {
   }
 
   function showPage(recovery = keys.getSnapshot().recovery) {
+    const { replacement } = keys.getSnapshot();
+    if (replacement) return showQuestion(replacement.atMs);
     const page = recoveryPage(recovery, step);
     if (!page) return dialog.close();
     const restore = page.choices.find((it) => it.action === "restore");
@@ -60,29 +74,65 @@ export function openRecoveryDialog(keys, step = "start") {
     );
   }
 
+  function showQuestion(/** @type {number} */ atMs) {
+    const answer = (/** @type {"yes" | "no"} */ wasUser) => () =>
+      act(async () => {
+        const key = await keys.answerReplacement(wasUser);
+        if (wasUser === "no") toast(t.encryption.othersSignedOut);
+        return key ? showKey(key) : showPage();
+      });
+    show(
+      h("p", {}, format(t.encryption.wasReplaced, { date: words.format.exact(atMs) })),
+      h("p", {}, t.encryption.wasReplacedHint),
+      button({ class: "secondary", onclick: answer("yes") }, t.encryption.wasMe),
+      button({ class: "primary danger", onclick: answer("no") }, t.encryption.wasNotMe),
+    );
+  }
+
+  function showKeyCheck(/** @type {string} */ key) {
+    const end = h("input", { type: "text", ...KEY_FIELD });
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (isKeyKept(key, end.value)) dialog.close();
+      else setText(error, t.encryption.wrong_recovery_key);
+    };
+    const done = button({ class: "primary", type: "submit" }, t.encryption.confirmKey);
+    const back = button({ class: "secondary", onclick: () => showKey(key) }, t.encryption.back);
+    show(h("form", { class: "form", onsubmit }, field(t.encryption.keyEnd, end), done, back));
+  }
+
   function showKey(/** @type {string} */ key) {
+    setText(error, "");
+    const save = () =>
+      h("a", { href: `data:text/plain,${key}%0A`, download: `${t.encryption.recoveryKey}.txt` }).click();
     const copy = () => attempt(navigator.clipboard.writeText(key).then(() => toast(t.copied)));
     show(
       h("p", {}, t.encryption.saveKey),
       h("p", { dir: "ltr" }, h("strong", { testid: "recovery-key" }, key)),
       navigator.clipboard && button({ class: "secondary", onclick: copy }, t.copy),
-      button({ class: "primary", onclick: () => dialog.close() }, t.encryption.saved),
+      button({ class: "secondary", onclick: save }, t.encryption.saveAsFile),
+      button({ class: "primary", onclick: () => showKeyCheck(key) }, t.encryption.saved),
     );
     // The key is in use by now, so the user must see it.
     if (!dialog.open) dialog = open();
   }
 
-  async function choose(/** @type {Choice} */ { action, next, toast: done }) {
-    if (isBusy) return;
-    isBusy = true;
-    setText(error, "");
-    try {
+  const choose = (/** @type {Choice} */ { action, next, toast: done }) =>
+    act(async () => {
       const key = action && (await keys.run(action, typed.value));
       if (key) return showKey(key);
       step = next ?? step;
       if (next) showPage();
       else dialog.close();
       if (done) toast(t.encryption[done]);
+    });
+
+  async function act(/** @type {() => Promise<unknown>} */ work) {
+    if (isBusy) return;
+    isBusy = true;
+    setText(error, "");
+    try {
+      await work();
     } catch (refusal) {
       setText(error, encryptionRefusalText(refusal));
       // The state may have changed.

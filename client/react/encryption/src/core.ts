@@ -2,6 +2,7 @@
 
 import { useContext } from "react";
 import { Platform } from "react-native";
+import { keysView, type DeviceRemoved } from "tertulia-client/views";
 import { EncryptionContext, type EncryptionSetup, type ProviderEncryption } from "tertulia-react-native";
 import { PortableEncryption, setPrimitives } from "tertulia-web-encryption/portable";
 
@@ -25,6 +26,8 @@ export interface EncryptionOptions {
   deviceName?: string;
   /** Supplies the secret of the user's key backup, so that the screens ask for no recovery key. It is read when the chat opens. */
   recoverySecret?: RecoverySecret;
+  /** Called when the user has removed another device, or signed out all others. */
+  onDeviceRemoved?: (removed: DeviceRemoved) => void;
 }
 
 /** The calls of `tertulia-web-encryption`, and which engine runs them. */
@@ -63,7 +66,11 @@ async function open(setup: EncryptionSetup, options: EncryptionOptions): Promise
   };
   const device = await PortableEncryption.openWith(settings, await openKeyStore(setup), engine);
   device.on("error", setup.report);
-  return Object.assign(device, { engine: kind });
+  const attach: PortableEncryption["attach"] = (client, host) => {
+    if (options.onDeviceRemoved) keysView(client, device).onRemoved(options.onDeviceRemoved);
+    return PortableEncryption.prototype.attach.call(device, client, host);
+  };
+  return Object.assign(device, { engine: kind, attach });
 }
 
 /** For the prop `encryption` of `TertuliaProvider`. */

@@ -60,6 +60,7 @@ export class Core {
     /** @type {Rest} */
     rest: Rest;
     disappearing: Disappearing;
+    unreadable: UnreadableReports;
     settings: SettingsLoader;
     threads: Threads;
     names: Names;
@@ -145,6 +146,7 @@ import { Outbox } from "./outbox.js";
 import { PlaintextGuard } from "./plaintext.js";
 import { Rest } from "./rest.js";
 import { Disappearing } from "./disappearing.js";
+import { UnreadableReports } from "./unreadable.js";
 import { SettingsLoader } from "./settings.js";
 import { Threads } from "./threads.js";
 import { Names } from "./names.js";

@@ -35,6 +35,7 @@ export type KeeperParts = {
     conversations: import("./conversations.js").Conversations;
     inbox: Pick<import("./inbox.js").Inbox, "isSyncing" | "settled">;
     plaintext: Pick<import("./plaintext.js").PlaintextGuard, "check">;
+    unreadable?: Pick<import("./unreadable.js").UnreadableReports, "passing" | "released"> | undefined;
     store: import("../storage/store.js").Store;
     updated: (conversation: Conversation) => void;
 };

@@ -1,11 +1,13 @@
 export class Marker {
     /**
      * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+     *   sendableSeq?: (conversation: Conversation, seq: number) => number,
      *   told: (conversationId: string, marks: import("../model/watermarks.js").Marks) => void }} parts
      *   `told`: the server knows of these
      */
-    constructor({ connection, told }: {
+    constructor({ connection, told, sendableSeq }: {
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
+        sendableSeq?: (conversation: Conversation, seq: number) => number;
         told: (conversationId: string, marks: import("../model/watermarks.js").Marks) => void;
     });
     /**

@@ -1,3 +1,5 @@
+/** Unread messages are fetched until the window has so many events. Older ones are judged by those. */
+export const UNREAD_REACH: 2000;
 export class Reading {
     constructor(core: import("./core.js").Core);
     /**

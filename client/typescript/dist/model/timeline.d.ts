@@ -166,6 +166,10 @@ export type MessageItem = {
      */
     unreadableBy?: string[] | undefined;
     /**
+     * its sender has sent a copy, because the reader could not decrypt it
+     */
+    wasSentAgain?: boolean | undefined;
+    /**
      * its conversation is encrypted, and it or one of its files is not
      */
     lacksEncryption?: boolean | undefined;

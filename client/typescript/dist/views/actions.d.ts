@@ -55,7 +55,7 @@ export function mayForward(client: Client, message: MessageItem, to: Conversatio
  * @param {Conversation} conversation
  * @param {MessageItem} message
  */
-export function readBy(client: Client, { members }: Conversation, { mine, event }: MessageItem): string[];
+export function readBy(client: Client, { members, kept }: Conversation, { mine, event, unreadableBy }: MessageItem): string[];
 /**
  * Which of a person's reactions the user can take away with `client.removeReaction`. Votes are not offered.
  * @param {Client} client

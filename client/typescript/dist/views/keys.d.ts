@@ -4,12 +4,18 @@
  * @param {KeysEncryption} encryption
  */
 export function keysView(client: Client, encryption: KeysEncryption): {
+    otherDevices: () => Promise<OtherDevice[]>;
+    ownDevices: () => Promise<devices.OwnDevice[]>;
     reload: () => Promise<RecoveryState>;
     finishBackup: () => Promise<void>;
     dismiss: () => void;
     run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
-    otherDevices: () => Promise<OtherDevice[]>;
-    removeDevice: (id: string) => Promise<boolean>;
+    answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
+    removeDevice: (device: string | devices.OwnDevice, options?: {
+        signsOutOthers?: boolean;
+    }) => Promise<boolean>;
+    signOutOthers: () => Promise<void>;
+    onRemoved: (listener: (removed: devices.DeviceRemoved) => void) => () => undefined;
     /**
      * the listener is called when there is a new snapshot
      */
@@ -46,11 +52,20 @@ export type KeysEncryption = {
     createBackup(): Promise<string>;
     restoreBackup(recoveryKey: string): Promise<unknown>;
     replaceSuppliedSecret(): Promise<boolean>;
+    backupReplacement?(): Promise<Keys["replacement"]>;
+    acceptReplacement?(id: string): Promise<unknown>;
+    rejectReplacement?(): Promise<string | undefined>;
+    deviceId?: string;
     published(): Promise<unknown>;
     on(name: "backup" | "backupInUse" | "devices" | "removed", listener: () => void): () => void;
     devices: {
         of(userId: string): Promise<ListedDevice[]>;
         forget(id: string): Promise<unknown>;
+        signIns?(): Promise<Map<string, devices.DeviceSignIn>>;
+        recovery?(): Promise<{
+            id: string;
+            seenAtMs: number;
+        } | null>;
     };
 };
 export type Keys = {
@@ -59,6 +74,14 @@ export type Keys = {
      * this device has keys that the backup lacks. `finishBackup` finds that out
      */
     isBackupUnfinished?: boolean | undefined;
+    /**
+     * another device has replaced the backup. Ask whether that was the
+     * user, and call `answerReplacement`
+     */
+    replacement?: {
+        id: string;
+        atMs: number;
+    } | null | undefined;
     /**
      * why this device cannot encrypt, such as `limit_reached`
      */
@@ -76,6 +99,7 @@ export type Keys = {
 };
 export type KeysView = ReturnType<typeof newKeysView>;
 import type { Client } from "../index.js";
+import * as devices from "./devices.js";
 import type { RecoveryState } from "./recovery.js";
 import type { RecoveryAction } from "./recovery.js";
 /**
@@ -83,12 +107,18 @@ import type { RecoveryAction } from "./recovery.js";
  * @param {KeysEncryption} encryption
  */
 declare function newKeysView(client: Client, encryption: KeysEncryption): {
+    otherDevices: () => Promise<OtherDevice[]>;
+    ownDevices: () => Promise<devices.OwnDevice[]>;
     reload: () => Promise<RecoveryState>;
     finishBackup: () => Promise<void>;
     dismiss: () => void;
     run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
-    otherDevices: () => Promise<OtherDevice[]>;
-    removeDevice: (id: string) => Promise<boolean>;
+    answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
+    removeDevice: (device: string | devices.OwnDevice, options?: {
+        signsOutOthers?: boolean;
+    }) => Promise<boolean>;
+    signOutOthers: () => Promise<void>;
+    onRemoved: (listener: (removed: devices.DeviceRemoved) => void) => () => undefined;
     /**
      * the listener is called when there is a new snapshot
      */

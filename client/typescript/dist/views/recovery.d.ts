@@ -5,6 +5,8 @@
  * @returns {RecoveryPage | null}
  */
 export function recoveryPage(recovery: RecoveryState, step?: RecoveryStep): RecoveryPage | null;
+/** Whether the user has typed the last group of a new key, or all of it. That shows that they have kept it. */
+export function isKeyKept(key: string, typed: string): boolean;
 /**
  * @template Hint, Text
  * @typedef {{ hint: Hint, button?: { text: Text, step: RecoveryStep } }} RecoveryAdvice its button opens the recovery dialog

@@ -57,11 +57,12 @@ export type BuiltInTypes = {
     place?: import("./places.js").Place;
 };
 /**
- * `isMine`: the user has sent all of them
+ * each flag holds for all of them
  */
 export type UnreadableRun = {
     count: number;
     isMine: boolean;
+    wasSentAgain?: boolean;
 };
 /**
  * `wasWatched`: the user saw it being written.

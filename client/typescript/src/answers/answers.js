@@ -183,9 +183,10 @@ export class Answers {
    * @param {string} type
    * @param {object} fields
    */
-  async #respond({ id, readSeq }, type, fields) {
+  async #respond(conversation, type, fields) {
     const core = this.#core;
-    const data = { conversation_id: id, temp_id: newUlid(Date.now(), core.random), seen_seq: readSeq, ...fields };
+    const seen_seq = core.unreadable.sendableSeq(conversation);
+    const data = { conversation_id: conversation.id, temp_id: newUlid(Date.now(), core.random), seen_seq, ...fields };
     core.intake.take((await patiently(() => core.connection.request(type, data))).message);
     core.changed();
   }

@@ -69,6 +69,7 @@ export class Client extends ClientBase {
       changed: () => core.changed(),
       request: (type, data) => core.connection.request(type, data),
       texts: core.archive?.texts,
+      unreadable: core.unreadable,
     });
     await core.encryption?.preload?.(core.conversations.all.flatMap(({ log }) => log.events));
     return client;
@@ -194,7 +195,7 @@ export class Client extends ClientBase {
    * @param {number | null} [unreadFromNo] the `message_no` after which the unread line goes; as `show` set it if left out
    */
   timeline(conversation, dayOf = utcDayOf, unreadFromNo = undefined) {
-    const isUnreadable = (/** @type {Event} */ event) => this.#core.encryption?.isUnreadable?.(event);
+    const isUnreadable = (/** @type {Event} */ event) => this.#core.unreadable.by(event).length > 0 || this.#core.encryption?.isUnreadable?.(event);
     const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, unreadFromNo, isUnreadable };
     return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), options));
   }
@@ -227,6 +228,7 @@ export class Client extends ClientBase {
    */
   #revealed(conversation, items) {
     this.#core.encryption?.reveal(conversation, items);
+    for (const item of items) this.#core.unreadable.annotate(conversation, item);
     return items;
   }
 

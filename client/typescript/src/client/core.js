@@ -42,6 +42,7 @@ import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
 import { Threads } from "./threads.js";
+import { UnreadableReports } from "./unreadable.js";
 import { Typing } from "./typing.js";
 import { settleReplacement } from "./unsent.js";
 
@@ -180,7 +181,11 @@ export class Core {
       },
       done: () => this.#synced(),
     });
-    this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, store, updated });
+    /** @type {UnreadableReports} */
+    const unreadable = new UnreadableReports(this, key);
+    this.unreadable = unreadable;
+    this.emitter.on("change", () => unreadable.changed());
+    this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, unreadable, store, updated });
     this.settings = new SettingsLoader({ connection, conversations, updated, awaitsPreview: (it) => this.previews.isPending(it) });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
     this.names = new Names(key, {
@@ -190,6 +195,7 @@ export class Core {
     });
     this.marker = new Marker({
       connection,
+      sendableSeq: (conversation, seq) => unreadable.sendableSeq(conversation, seq),
       told: (id, marks) => {
         const conversation = conversations.get(id);
         if (!conversation) return;
@@ -232,7 +238,7 @@ export class Core {
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       level: () => this.level,
       newestSeq: (id) => conversations.get(id)?.log.knownSeq,
-      readSeq: (id) => conversations.get(id)?.readSeq,
+      readSeq: (id) => unreadable.sendableSeq(conversations.ensure(id)),
       mayBeSlow: (id) => {
         const it = conversations.get(id);
         return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0 || it.follows);
@@ -297,6 +303,7 @@ export class Core {
     await this.blocks.restore();
     await this.features.load();
     await this.clock.load();
+    await this.unreadable.load();
     await this.plaintext.load();
     const { rev, snapshots } = (await this.cache?.load()) ?? { rev: 0, snapshots: [] };
     for (const snapshot of snapshots) {
@@ -480,6 +487,7 @@ export class Core {
     this.screen.welcomed();
     this.inbox.welcomed(welcome);
     this.reading.welcomed();
+    this.unreadable.welcomed();
     this.disappearing.resume();
     if (this.shown) this.intake.look(this.shown);
     if (this.shown) void this.members.loadMarks(this.shown);
@@ -506,6 +514,7 @@ export class Core {
       this.cache?.touch(conversation.id);
     }
     this.cache?.synced(0);
+    this.marker.reset();
     this.encryption?.reset?.();
   }
 

@@ -20,6 +20,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {import("./conversations.js").Conversations} conversations
  * @property {Pick<import("./inbox.js").Inbox, "isSyncing" | "settled">} inbox
  * @property {Pick<import("./plaintext.js").PlaintextGuard, "check">} plaintext
+ * @property {Pick<import("./unreadable.js").UnreadableReports, "passing" | "released">} [unreadable]
  * @property {import("../storage/store.js").Store} store
  * @property {(conversation: Conversation) => void} updated
  */
@@ -97,6 +98,8 @@ export class Keeper {
   async add(conversation, keeping) {
     if (conversation.isDeleted || conversation.isOnlyWatched) return;
     checkSizes(keeping.change ?? {});
+    // Clearing marks as read.
+    if (keeping.change?.cleared_seq) this.#parts.unreadable?.passing(conversation, keeping.change.cleared_seq);
     const { exists, keptByServer } = conversation;
     const next = combined(conversation.keeping, keeping);
     // Before its row has come the user has seen no value, but another device's draft is text all the same.
@@ -210,6 +213,7 @@ export class Keeper {
   async #request(conversation, { change: wanted, threads_read }) {
     const { connection, inbox } = this.#parts;
     const { draft } = wanted;
+    if (wanted.cleared_seq) await this.#parts.unreadable?.released(conversation);
     const isWithheld = draft && !(fitsServer(draft) && (await this.#maySendDraft(conversation)));
     const change = isWithheld ? { ...wanted, draft: "" } : wanted;
     /** Throws if what waits has changed, or the client is no longer caught up. The next round tries again. */

@@ -17,6 +17,7 @@ const HELD_PAUSE_MAX_MS = 60_000;
 export class Marker {
   #connection;
   #told;
+  #sendableSeq;
   #marks = new Watermarks();
   /** @type {ReturnType<typeof setTimeout> | null} */
   #timer = null;
@@ -29,10 +30,12 @@ export class Marker {
 
   /**
    * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+   *   sendableSeq?: (conversation: Conversation, seq: number) => number,
    *   told: (conversationId: string, marks: import("../model/watermarks.js").Marks) => void }} parts
    *   `told`: the server knows of these
    */
-  constructor({ connection, told }) {
+  constructor({ connection, told, sendableSeq = (_, seq) => seq }) {
+    this.#sendableSeq = sendableSeq;
     this.#connection = connection;
     this.#told = told;
   }
@@ -57,7 +60,7 @@ export class Marker {
     if (!conversation.isMember) return;
     const { id, kind } = conversation;
     if (kind === "large_group" && !this.#largeGroups.has(id)) this.#largeGroups.set(id, -Infinity);
-    this.#marks.read(id, seq);
+    this.#marks.read(id, this.#sendableSeq(conversation, seq));
     this.#endHeldPause();
     this.#arm(INTERVAL_MS);
   }
@@ -75,8 +78,13 @@ export class Marker {
   restored(/** @type {Conversation} */ conversation) {
     this.#marks.known(conversation.id, conversation.told);
     const { readSeq, log } = conversation;
-    if (readSeq > conversation.told.readSeq) this.#marks.read(conversation.id, readSeq);
+    if (readSeq > conversation.told.readSeq) this.#marks.read(conversation.id, this.#sendableSeq(conversation, readSeq));
     if (log.lastSeq > Math.max(conversation.told.deliveredSeq, readSeq)) this.delivered(conversation, log.lastSeq);
+  }
+
+  /** A restored server reuses positions for other events. */
+  reset() {
+    this.#marks = new Watermarks();
   }
 
   welcomed() {

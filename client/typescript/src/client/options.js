@@ -46,6 +46,8 @@ import { globalWebSocket } from "../environment.js";
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
+ * @property {{ by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
+ *   cannot read the user's messages, with what the server has of that
  */
 
 /**
@@ -71,6 +73,10 @@ import { globalWebSocket } from "../environment.js";
  * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
  * @property {(event: Event) => boolean} [lacksKey] whether this device cannot decrypt a message
  * @property {(event: Event) => boolean} [isUnreadable] whether any member cannot read this message of the user's
+ * @property {(event: Event) => string[]} [unreadableBy] in its place: those members, as far as the exchange of keys shows
+ * @property {(messages: Event[]) => Promise<Event[]>} [lackingKeys] those that it cannot decrypt, once the keys that wait at the
+ *   server have been tried
+ * @property {(event: Event) => boolean} [isOlderThanDevice] then its sender will not give this device the key
  * @property {() => void} [upgraded] the cluster's level has risen
  * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has
  *   a backup that this device has not opened. A promise means: not known until it resolves

@@ -1,17 +1,16 @@
 // Moves the read mark. Screens report what they have shown, and `model/reading.js` has the rule.
 
 import { hasTimers, lacksUnread, lastRead, mayHaveTimers } from "../model/reading.js";
+import { ALGORITHM } from "../model/unreadable.js";
 
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Visibility } from "../model/reading.js" */
 /** @import { Event } from "../protocol.js" */
 
-/** That of the package `tertulia-web-encryption`. An app with an algorithm of its own decrypts by itself. */
-const ALGORITHM = "tertulia.megolm.v1";
-/** One for decrypting, and one for asking whether there is a backup. */
-const RETRIES = 2;
+/** Enough to fetch the unread messages, to decrypt them, and to ask whether there is a backup. */
+const ATTEMPTS_MAX = 50;
 /** Unread messages are fetched until the window has so many events. Older ones are judged by those. */
-const UNREAD_REACH = 2_000;
+export const UNREAD_REACH = 2_000;
 const PAGE = 200;
 
 export class Reading {
@@ -34,13 +33,20 @@ export class Reading {
     const conversation = this.#core.shown;
     if (!conversation || reached?.conversation_id !== conversation.id) return;
     const seen = this.#note(conversation, shown, conversation.readSeq);
-    this.#advance(conversation, reached.seq, (message) => seen.has(message.id));
+    // The screen reports again, with what it shows by then.
+    this.#advance(conversation, reached.seq, (message) => seen.has(message.id), () => this.#core.changed());
   }
 
   /** For a program without a screen, which has seen what it holds. */
   seeHeld(/** @type {Conversation} */ conversation, /** @type {Event} */ last) {
-    const { firstSeq } = conversation.log;
-    this.#advance(conversation, last.seq, ({ seq }) => seq >= firstSeq && seq <= last.seq);
+    const { log } = conversation;
+    const { firstSeq } = log;
+    let attempts = 0;
+    const attempt = () => {
+      if (conversation.log === log && attempts++ < ATTEMPTS_MAX)
+        this.#advance(conversation, last.seq, ({ seq }) => seq >= firstSeq && seq <= last.seq, attempt);
+    };
+    attempt();
   }
 
   /**
@@ -82,12 +88,11 @@ export class Reading {
    * @param {Conversation} conversation
    * @param {number} reachedSeq
    * @param {(message: Event) => boolean} wasShown
+   * @param {() => void} again is called when more is known
    */
-  #advance(conversation, reachedSeq, wasShown, retries = RETRIES) {
+  #advance(conversation, reachedSeq, wasShown, again) {
     const { log, readNo, readSeq, kept } = conversation;
     if (this.#core.shown !== conversation || conversation.isOnlyWatched || conversation.unread === 0) return;
-    const again = (left = retries) =>
-      conversation.log === log && this.#advance(conversation, reachedSeq, wasShown, left);
     if (lacksUnread(conversation, this.#core.userId) && this.#mustHold(conversation, readSeq)) {
       if (log.events.length < UNREAD_REACH) return void this.#fetchOlder(conversation, again);
       if (hasTimers(conversation)) return;
@@ -100,11 +105,11 @@ export class Reading {
       isReadInThread(message) ? "shown" : this.#visibilityOf(conversation, message, wasShown(message), pending),
     );
     if (last && last.message_no > readNo) this.#move(conversation, last);
-    if (pending.length === 0 || retries === 0) return;
+    if (pending.length === 0) return;
     // The rule has stopped at the first of them, and the others are decrypted in the same go.
     for (const it of log.after(conversation.readSeq))
       if (it.seq <= reachedSeq) this.#visibilityOf(conversation, it, false, pending);
-    void Promise.allSettled(pending).then(() => again(retries - 1));
+    void Promise.allSettled(pending).then(again);
   }
 
   /** Whether the mark may pass messages after this event only once they are held. */
@@ -149,6 +154,7 @@ export class Reading {
   #move(/** @type {Conversation} */ conversation, /** @type {Pick<Event, "seq" | "message_no">} */ last) {
     const [core, seen] = [this.#core, this.#shown.get(conversation)];
     for (const { id, seq } of conversation.log.after(conversation.readSeq)) if (seq <= last.seq) seen?.delete(id);
+    core.unreadable.passing(conversation, last.seq);
     conversation.readUpTo(last);
     core.touched(conversation);
     core.marker.read(conversation, last.seq);

@@ -27,19 +27,22 @@ import { isCounted } from "./summary.js";
 export function lastRead(events, reachedSeq, visibilityOf) {
   /** @type {Event | undefined} */
   let last;
-  let followsUnreadable = false;
+  /** What lies after `last` counts too if nothing unreadable follows: a folded reply, for one, has no row. @type {Event | undefined} */
+  let reached;
+  let [followsUnshown, followsUnreadable] = [false, false];
   for (const event of events) {
     const visibility = isCounted(event) ? visibilityOf(event) : "nothing";
     const isReached = event.seq <= reachedSeq;
-    if (visibility === "nothing") {
-      if (isReached && !followsUnreadable) last = event;
-      continue;
-    }
-    if (visibility === "locked" || (visibility !== "shown" && (event.timer || !isReached))) break;
-    followsUnreadable = visibility === "unreadable";
-    if (!followsUnreadable) last = event;
+    if (visibility === "shown") [followsUnshown, followsUnreadable] = [false, false];
+    else if (!isReached && visibility === "nothing") continue;
+    else if (!isReached) break;
+    else if (visibility === "locked" || (visibility !== "nothing" && event.timer)) return last;
+    followsUnshown ||= visibility === "unshown";
+    followsUnreadable ||= visibility === "unreadable";
+    reached = event;
+    if (!followsUnshown && !followsUnreadable) last = event;
   }
-  return last;
+  return followsUnreadable ? last : reached;
 }
 
 /**

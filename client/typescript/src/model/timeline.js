@@ -44,6 +44,7 @@ import { changeReactions } from "./revise.js";
  * @property {DecryptState} [decryptState] only with the option `encryption`, as are the next two
  * @property {MessageFile[]} [files]
  * @property {string[]} [unreadableBy] the members who cannot decrypt this message of the user's
+ * @property {boolean} [wasSentAgain] its sender has sent a copy, because the reader could not decrypt it
  * @property {boolean} [lacksEncryption] its conversation is encrypted, and it or one of its files is not
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions

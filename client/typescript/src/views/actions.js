@@ -1,6 +1,7 @@
 // What a menu offers for a message and for a conversation. The server enforces its own rules; these hide what it would refuse.
 
 import { readersOf } from "../model/progress.js";
+import { rangesOver } from "../model/unreadable.js";
 import { isVote } from "../model/revise.js";
 import { deleteAnswer } from "./answers.js";
 import { typeOf } from "./content.js";
@@ -154,8 +155,10 @@ export function mayForward(client, message, to) {
  * @param {Conversation} conversation
  * @param {MessageItem} message
  */
-export function readBy(client, { members }, { mine, event }) {
-  return mine && event && members ? readersOf(event, members, client.userId) : [];
+export function readBy(client, { members, kept }, { mine, event, unreadableBy = [] }) {
+  if (!mine || !event || !members) return [];
+  const unable = [...unreadableBy, ...rangesOver(kept, event).map((it) => it.reader_id)];
+  return readersOf(event, members, client.userId).filter((it) => !unable.includes(it));
 }
 
 /**

@@ -13,6 +13,7 @@ export { isDeleted } from "./deleted.js";
 export { mayRequireEncryption, turnOnEncryption } from "./encryption.js";
 export { contextView, threadView } from "./excerpts.js";
 export * from "./following.js";
+export { newDeviceNotice, removalOf, withUnverifiedDevices } from "./devices.js";
 export { keysView } from "./keys.js";
 export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
@@ -23,7 +24,7 @@ export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
 export { messageOf } from "./quotes.js";
-export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
+export { encryptionErrorOf, isKeyKept, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
 export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, isTooLong, roomNoticeOf, roomView } from "./rooms.js";
 export { localDayOf } from "./rows.js";
 export { searchInType } from "./search.js";
@@ -63,6 +64,8 @@ export * from "./words/values.js";
 /** @typedef {import("./keys.js").Keys} Keys */
 /** @typedef {import("./keys.js").KeysView} KeysView */
 /** @typedef {import("./keys.js").OtherDevice} OtherDevice */
+/** @typedef {import("./devices.js").OwnDevice} OwnDevice */
+/** @typedef {import("./devices.js").DeviceRemoved} DeviceRemoved */
 /** @typedef {import("./look-up.js").LookUpState} LookUpState */
 /** @typedef {import("./messages.js").Messages} Messages */
 /** @typedef {import("./open-groups.js").OpenGroupRow} OpenGroupRow */

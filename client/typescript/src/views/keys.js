@@ -1,8 +1,7 @@
 // This device's keys: whether the server takes them, and whether they are backed up.
 
 import { asError, failure } from "../errors.js";
-import { timeOfUlid } from "../model/ids.js";
-import { withoutControls } from "../text/index.js";
+import * as devices from "./devices.js";
 import { select } from "./view.js";
 
 /** @import { Client } from "../index.js" */
@@ -23,22 +22,28 @@ import { select } from "./view.js";
  *   createBackup(): Promise<string>,
  *   restoreBackup(recoveryKey: string): Promise<unknown>,
  *   replaceSuppliedSecret(): Promise<boolean>,
+ *   backupReplacement?(): Promise<Keys["replacement"]>,
+ *   acceptReplacement?(id: string): Promise<unknown>,
+ *   rejectReplacement?(): Promise<string | undefined>,
+ *   deviceId?: string,
  *   published(): Promise<unknown>,
  *   on(name: "backup" | "backupInUse" | "devices" | "removed", listener: () => void): () => void,
- *   devices: { of(userId: string): Promise<ListedDevice[]>, forget(id: string): Promise<unknown> },
+ *   devices: { of(userId: string): Promise<ListedDevice[]>, forget(id: string): Promise<unknown>,
+ *     signIns?(): Promise<Map<string, devices.DeviceSignIn>>, recovery?(): Promise<{ id: string, seenAtMs: number } | null> },
  * }} KeysEncryption
  */
 /**
  * @typedef {object} Keys
  * @property {RecoveryState} recovery
  * @property {boolean} [isBackupUnfinished] this device has keys that the backup lacks. `finishBackup` finds that out
+ * @property {{ id: string, atMs: number } | null} [replacement] another device has replaced the backup. Ask whether that was the
+ *   user, and call `answerReplacement`
  * @property {{ code: string } | null} refusal why this device cannot encrypt, such as `limit_reached`
  * @property {{ hint: "offerKey" | "offerRestore", button: "setUp" | "restore" } | null} offer for above an encrypted chat. Its
  *   button opens the recovery dialog
  */
 /** @typedef {ReturnType<typeof newKeysView>} KeysView */
 
-const DAY_MS = 86_400_000;
 /** @type {Partial<Record<RecoveryState, Keys["offer"]>>} */
 const OFFERS = { none: { hint: "offerKey", button: "setUp" }, locked: { hint: "offerRestore", button: "restore" } };
 
@@ -67,6 +72,8 @@ function newKeysView(client, encryption) {
   let endings = [];
   let loads = 0;
   const dismissed = new Set();
+  /** @type {Set<(removed: devices.DeviceRemoved) => void>} */
+  const removalListeners = new Set();
 
   const view = select(
     client,
@@ -89,7 +96,7 @@ function newKeysView(client, encryption) {
       client.on("connection", (state) => state === "online" && load()),
       encryption.on("backup", load),
       encryption.on("backupInUse", load),
-      encryption.on("devices", checkDevice),
+      encryption.on("devices", () => (keys.recovery === "locked" ? load() : checkDevice())),
       encryption.on("removed", () => set({ refusal: { code: "device_removed" } })),
     ];
     load();
@@ -121,7 +128,8 @@ function newKeysView(client, encryption) {
     const recovery = await fetchRecovery();
     const offer = OFFERS[recovery] ?? null;
     if (offer && (await client.isDismissed(offer.hint))) dismissed.add(offer.hint);
-    if (turn === loads) set({ recovery, offer });
+    const replacement = (await encryption.backupReplacement?.().catch(() => keys.replacement)) ?? undefined;
+    if (turn === loads) set({ recovery, offer, ...((replacement || keys.replacement) && { replacement }) });
     return recovery;
   }
 
@@ -168,27 +176,53 @@ function newKeysView(client, encryption) {
   }
 
   /**
-   * The oldest first.
-   * @returns {Promise<OtherDevice[]>}
+   * *No* signs out all other devices and replaces the key. It resolves with the new one, unless the app supplies the secret.
+   * @param {"yes" | "no"} wasUser
    */
-  async function otherDevices() {
-    const listed = (await encryption.devices.of(client.userId)).filter((it) => it.state !== "gone");
-    return listed
-      .sort((a, b) => (a.id < b.id ? -1 : 1))
-      .map((device) => {
-        const setUpAtMs = timeOfUlid(device.id);
-        const isOlder = setUpAtMs < device.seenAtMs - DAY_MS;
-        return { ...device, name: withoutControls(device.name ?? ""), ...(isOlder && { setUpAtMs }) };
-      });
+  async function answerReplacement(wasUser) {
+    try {
+      if (wasUser === "yes") return void (await encryption.acceptReplacement?.(keys.replacement?.id ?? ""));
+      await signOutOthers();
+      return await encryption.rejectReplacement?.();
+    } finally {
+      await reload().catch(() => {});
+    }
   }
 
-  /** Resolves with whether to open the recovery dialog at the step `removed`. */
-  async function removeDevice(/** @type {string} */ id) {
-    await encryption.devices.forget(id);
+  /** Also those that no list shows. */
+  async function signOutOthers() {
+    const refreshPasses = [...((await encryption.devices.signIns?.())?.values() ?? [])].some((it) => it.refresh_passes);
+    await client.signOut("others");
+    announce({ deviceId: null, signInId: null, signedOutOthers: true, refreshPasses });
+  }
+
+  /** The listener can have the app's back end revoke refresh tokens. Returns what ends it. */
+  function onRemoved(/** @type {(removed: devices.DeviceRemoved) => void} */ listener) {
+    removalListeners.add(listener);
+    return () => void removalListeners.delete(listener);
+  }
+
+  function announce(/** @type {devices.DeviceRemoved} */ removed) {
+    // A listener's failure must not keep the key from being replaced.
+    for (const listener of removalListeners) Promise.resolve(removed).then(listener).catch(console.error);
+  }
+
+  /**
+   * Removes a device's keys, and ends its sign-in. Resolves with whether to open the recovery dialog at the step `removed`.
+   * @param {string | devices.OwnDevice} device
+   * @param {{ signsOutOthers?: boolean }} [options]
+   */
+  async function removeDevice(device, options = {}) {
+    announce(await devices.removeDevice(client, encryption, device, options));
     // There may be room for this device now.
     await checkDevice();
     return (await reload().catch(() => keys.recovery)) !== "none";
   }
 
-  return { ...view, reload, finishBackup, dismiss, run, otherDevices, removeDevice };
+  return {
+    ...view,
+    ...{ reload, finishBackup, dismiss, run, answerReplacement, removeDevice, signOutOthers, onRemoved },
+    otherDevices: () => devices.otherDevices(client, encryption),
+    ownDevices: () => devices.ownDevices(client, encryption),
+  };
 }

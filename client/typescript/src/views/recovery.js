@@ -50,7 +50,15 @@ export function recoveryPage(recovery, step = "start") {
   const { create, replace, restore, lost, back, notNow } = CHOICES;
   if (step === "removed") return afterRemoval(recovery);
   if (recovery === "none") return { hints: ["noBackup"], choices: [create, notNow] };
-  if (recovery === "locked" && step === "lost") return { hints: ["lostKeyHint"], choices: [replace, back] };
+  if (recovery === "locked" && step === "lost")
+    return {
+      hints: ["lostKeyHint"],
+      choices: [
+        { text: "restore", kind: "primary", next: "start" },
+        { text: "replaceKey", kind: "link", next: "replace" },
+      ],
+    };
+  if (recovery === "locked" && step === "replace") return { hints: ["replaceHint"], choices: [replace, back] };
   if (recovery === "locked") return { hints: ["enterKey"], asksForKey: true, choices: [restore, lost] };
   if (recovery !== "used") return null;
   if (step === "earlier") return { hints: ["enterKey"], asksForKey: true, choices: [restore, back] };
@@ -62,6 +70,12 @@ export function recoveryPage(recovery, step = "start") {
       { text: "earlierKey", kind: "link", next: "earlier" },
     ],
   };
+}
+
+/** Whether the user has typed the last group of a new key, or all of it. That shows that they have kept it. */
+export function isKeyKept(/** @type {string} */ key, /** @type {string} */ typed) {
+  const letters = typed.normalize("NFKC").toUpperCase().replace(/O/g, "0").replace(/[IL]/g, "1");
+  return letters.replace(/[^\dA-Z]/g, "").endsWith(key.slice(-4));
 }
 
 /**

@@ -17,7 +17,7 @@ import { messageOf, quotesOf } from "./quotes.js";
 /** @typedef {{ poll?: import("./polls/index.js").Poll, place?: import("./places.js").Place }} BuiltInTypes */
 /**
  * A run of messages whose keys this device lacks. Its row is that of the newest, with a `key` of its own.
- * @typedef {{ count: number, isMine: boolean }} UnreadableRun `isMine`: the user has sent all of them
+ * @typedef {{ count: number, isMine: boolean, wasSentAgain?: boolean }} UnreadableRun each flag holds for all of them
  */
 /** `wasWatched`: the user saw it being written. @typedef {{ shownAnswer?: import("./answers.js").ShownAnswer, wasWatched?: boolean }} Streamed */
 /** @typedef {MessageItem & Blocked & Streamed & BuiltInTypes & { unreadable?: UnreadableRun } & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
@@ -175,16 +175,19 @@ export function foldUnreadable(all, expireAt) {
     if (joined) rows.pop();
     else if (above?.type === "message") above.endsGroup = true;
     if (day.length > 0 && rows.at(-1)?.type === "day") rows.pop();
+    /** @type {UnreadableRun} */
     const unreadable = { count: (joined?.count ?? 0) + 1, isMine: row.mine && (joined?.isMine ?? true) };
+    if (row.wasSentAgain && (!joined || joined.wasSentAgain)) unreadable.wasSentAgain = true;
     rows.push(...day, { ...row, key: `unreadable-${row.key}`, unreadable });
   }
   return rows;
 }
 
-/** A message keeps its own row if that leads to a thread, or has a failure. */
+/** A message keeps its own row if that leads to a thread, has a failure, or says who else cannot read it. */
 function isFolded(/** @type {MessageRow} */ row, /** @type {import("./view.js").ExpireAt} */ expireAt) {
   const { decryptState, isDeleted, isBlocked, replyCount, failures, atMs } = row;
   if (decryptState !== "key_missing" || isDeleted || isBlocked || replyCount > 0 || failures.length > 0) return false;
+  if (row.unreadableBy) return false;
   if (Date.now() >= atMs + KEY_WAIT_MS) return true;
   expireAt(atMs + KEY_WAIT_MS);
   return false;

@@ -51,7 +51,8 @@ export class Backups {
     const { server, vault } = this.#parts;
     return vault.store.exclusive("network", async () => {
       const { header, entryKey } = await newBackup(secret, readHeader(body ?? ""), known);
-      await server.beginBackup(JSON.stringify({ ...header, supplied: isSupplied || undefined }), body);
+      const details = { supplied: isSupplied || undefined, at_ms: this.#parts.client.clock.now() };
+      await server.beginBackup(JSON.stringify({ ...header, ...details }), body);
       await vault.transact(async (tx) => {
         await switchBackup(tx, entryKey, { isSupplied });
         if (known || (body !== null && server.hasRecovery)) await removeRecovery(tx, known);

@@ -6,6 +6,7 @@ import { refused } from "../errors.js";
 import { noteOwnAddition } from "../rules/additions.js";
 import { notInBackup } from "../rules/backup.js";
 import { PAYLOAD_BYTES, PAYLOAD_DEPTH, detailsOf, isPayload, payloadAfterEdit, withMedia } from "../rules/details.js";
+import { createdAtMs } from "../rules/records.js";
 import { afterServerRestore } from "../rules/server-restore.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
@@ -106,7 +107,10 @@ export class Parts {
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
     const ended = (/** @type {Outgoing} */ item) => {
       const conversation = client.conversation(item.conversationId);
-      const isSealed = (conversation && given.isEncrypted(conversation)) || item.data.encrypts || item.uploads?.some((it) => it.sealed);
+      const isSealed =
+        (conversation && given.isEncrypted(conversation)) ||
+        item.data.encrypts ||
+        item.uploads?.some((it) => it.sealed);
       if (isSealed) this.#sealer.forget(item).catch(failed);
       if (isSealed || ADDITIONS.includes(item.type)) this.chores.wake();
     };
@@ -186,9 +190,22 @@ export class Parts {
   /** The result, once the keys that are here or wait at the server have been tried. `null` if it is not encrypted. */
   async decrypted(/** @type {Event} */ event) {
     if (event.ciphertext === undefined) return null;
-    const { exchange, notices, readings } = this.shared;
-    const result = await readings.settled(event);
+    const result = await this.shared.readings.settled(event);
     if (result.state !== "key_missing") return result;
+    await this.#fetchKeys();
+    return this.shared.readings.settled(event);
+  }
+
+  async lackingKeys(/** @type {Event[]} */ messages) {
+    const lacking = async () => {
+      const results = await Promise.all(messages.map((it) => this.shared.readings.settled(it)));
+      return messages.filter((_, place) => results[place].state !== "decrypted");
+    };
+    return (await lacking()).length === 0 ? [] : this.#fetchKeys().then(lacking);
+  }
+
+  async #fetchKeys() {
+    const { exchange, notices, readings } = this.shared;
     this.recovery.expect();
     await exchange
       .fetch()
@@ -196,11 +213,15 @@ export class Parts {
       .catch((error) => notices.failed(error));
     // Another tab may have taken the key from the queue, and its notice may still be on its way.
     readings.keysArrived();
-    return readings.settled(event);
   }
 
-  isUnreadable(/** @type {Event} */ event) {
-    return this.unreadable.by(event).length > 0;
+  isOlderThanDevice(/** @type {Event} */ event) {
+    return this.shared.client.clock.onDevice(event.created_at_ms) < createdAtMs(this.deviceId);
+  }
+
+  unreadableBy(/** @type {Event} */ event) {
+    const hasReaders = event.deleted_at_ms !== undefined || this.read(event).state === "decrypted";
+    return hasReaders ? this.unreadable.by(event) : [];
   }
 
   upgraded() {
@@ -336,11 +357,6 @@ export class Parts {
         : this.read(event ?? { content: item.text });
       const isEncrypted = state !== "not_encrypted";
       Object.assign(item, { decryptState: state, isEncrypted, text, files: item.isDeleted ? [] : files });
-      const hasReaders = item.isDeleted ? event?.deleted_at_ms !== undefined : state === "decrypted";
-      const unreadableBy = event && !unsent && hasReaders ? this.unreadable.by(event) : [];
-      if (unreadableBy.length > 0) item.unreadableBy = unreadableBy;
-      // A read mark passes it on the way to a later message.
-      if (unreadableBy.length > 0 && item.progress === "read") item.progress = "delivered";
       // A card beside ciphertext would be the server's.
       if (isEncrypted) Object.assign(item, { link, payload: item.isDeleted ? undefined : payload });
       if (isOn && !item.isDeleted && !(isEncrypted && files.every((it) => it.isEncrypted))) item.lacksEncryption = true;

@@ -1,12 +1,12 @@
 // Sets up and restores recovery, and looks after the user's recovery device: publishes it, and moves the sessions in its queue
 // to the backup. A letter there is acknowledged only after the backup has its session.
 
-import { entryKeyOf, readHeader } from "../crypto/recovery.js";
+import { entryKeyOf, readHeader, recoveryDeviceId } from "../crypto/recovery.js";
 import { codeOf, refused } from "../errors.js";
 import { signedUpload } from "../rules/account.js";
 import { notInBackup } from "../rules/backup.js";
 import { backupOf } from "../rules/inbound.js";
-import { approveRecovery, recoveryAccount } from "../rules/recovery.js";
+import { approveRecovery, formerBackupOf, recoveryAccount } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
@@ -66,6 +66,15 @@ export class Recovery {
     if (inUse) return !inUse.isSupplied;
     const header = readHeader((await this.#parts.server.backup()) ?? "");
     return header !== null && !header.supplied;
+  }
+
+  /** The server's backup, if it has replaced this device's and the user has not accepted it. `id` is its recovery device's. */
+  async replacement() {
+    const former = await this.#parts.vault.transact(formerBackupOf);
+    const body = former && (await this.#parts.server.backup());
+    if (!former || !body) return null;
+    const id = await recoveryDeviceId(body);
+    return id === former.accepted ? null : { id, atMs: Math.min(readHeader(body)?.at_ms ?? Infinity, Date.now()) };
   }
 
   /** Letters may wait for the recovery device. */

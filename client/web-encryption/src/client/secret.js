@@ -32,6 +32,8 @@ export class SuppliedSecret {
   #isBusy = false;
   #isStopped = false;
   #attempts = 0;
+  /** Whether the app's secret did not open the server's backup at the last attempt. */
+  isOfAnother = false;
   /** The id of a backup with another secret, from which this device has taken the older entries. @type {string | null} */
   #readBackup = null;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -117,9 +119,21 @@ export class SuppliedSecret {
     const use = () => this.#use(secrets, request);
     // Another device was first.
     const isNew = await use().catch((error) => (codeOf(error) === "conflict" ? use() : Promise.reject(error)));
+    await this.#succeeded();
+    return isNew;
+  }
+
+  /** Replaces a backup that somebody else has made, under a new secret. */
+  async takeOver() {
+    const [secret] = await this.#secrets({ replace: true });
+    await this.#start(secret, { body: await this.#parts.server.backup(), entryKey: null });
+    await this.#succeeded();
+  }
+
+  async #succeeded() {
+    this.isOfAnother = false;
     await this.#noteChecked();
     this.#parts.done();
-    return isNew;
   }
 
   /** @param {Parameters<RecoverySecret>[0]} request */
@@ -170,6 +184,9 @@ export class SuppliedSecret {
     entryKey ??= replace ? (inUse?.entryKey ?? null) : null;
     if (!entryKey) {
       if (!inUse) await this.#readOlderEntries(header, current);
+      const isNews = !this.isOfAnother && (await this.#parts.vault.transact(formerBackupOf));
+      this.isOfAnother = true;
+      if (isNews) this.#parts.notices.emit("backup", "replaced");
       throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
     }
     await this.#start(current, { body, entryKey });

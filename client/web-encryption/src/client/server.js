@@ -65,6 +65,11 @@ export class Server {
     return left;
   }
 
+  /** @returns {Promise<{ device_id: string, sign_in?: import("../devices.js").DeviceSignIn }[]>} */
+  async ownDevices() {
+    return (await this.#ask("GET", "keys/devices")).devices;
+  }
+
   async remove(/** @type {string} */ device) {
     await this.#ask("DELETE", `keys/devices/${encodeURIComponent(device)}`);
   }

@@ -11,7 +11,7 @@ import { primitives } from "./primitives.js";
 /** `key` is its entry key, sealed with that of the next backup. @typedef {{ salt: string, check: string, key?: string }} Replaced */
 /**
  * `salt` is also the backup's id. With `supplied`, the secret came from the app, and the user has no recovery key.
- * @typedef {{ version: 1, salt: string, check: string, replaced: Replaced[], supplied?: boolean }} Header
+ * @typedef {{ version: 1, salt: string, check: string, replaced: Replaced[], at_ms?: number, supplied?: boolean }} Header
  */
 /** The key of one backup's entries. @typedef {{ backup: string, key: Bytes }} EntryKey */
 
@@ -69,10 +69,14 @@ async function derived(secret, salt, label) {
  * @returns {Header | null}
  */
 export function readHeader(/** @type {string} */ body) {
-  const { version, salt, check, replaced = [], supplied } = parsed(body) ?? {};
+  const { version, salt, check, replaced = [], supplied, at_ms } = parsed(body) ?? {};
   const isLink = (/** @type {any} */ it) => isText(it?.salt) && isText(it.check);
   const isValid = version === 1 && Array.isArray(replaced) && [{ salt, check }, ...replaced].every(isLink);
-  return isValid ? { version, salt, check, replaced, ...(supplied === true && { supplied }) } : null;
+  const details = {
+    ...(supplied === true && { supplied }),
+    ...(Number.isSafeInteger(at_ms) && at_ms > 0 && { at_ms }),
+  };
+  return isValid ? { version, salt, check, replaced, ...details } : null;
 }
 
 /**

@@ -8,7 +8,7 @@ import { accountOf, isWithin } from "./records.js";
 /** @typedef {import("./records.js").Transaction} Transaction */
 
 /** A fallback key is replaced after so long. Until then it may start any number of sessions. */
-const FALLBACK_MS = 7 * 24 * 60 * 60_000;
+export const FALLBACK_MS = 7 * 24 * 60 * 60_000;
 /** Keys that were claimed and never used stay, up to vodozemac's limit. */
 const KEY_IDS_MAX = 5_000;
 

@@ -31,9 +31,9 @@ import { isVerifiedDevice } from "./trust.js";
  */
 
 /** Own commands that wait for their group to be encrypted. Above it the oldest stay unconfirmed. */
-const OWN_MAX = 256;
+export const OWN_MAX = 256;
 /** Confirmations kept per user who sent them. */
-const CONFIRMED_MAX = 2_000;
+export const CONFIRMED_MAX = 2_000;
 
 export const ownAdditions = (/** @type {Transaction} */ tx) =>
   tx.record("own-additions", /** @type {OwnAddition[]} */ ([]));

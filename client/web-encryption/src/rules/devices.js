@@ -18,7 +18,7 @@ import { afterChangesOf, doubtNumbers } from "./trust.js";
  */
 
 /** The server's list of a user's devices is used for so long. */
-const FRESH_MS = 5 * 60_000;
+export const FRESH_MS = 5 * 60_000;
 /** In a conversation of at most so many members, the lists are fetched for each message. */
 export const SMALL_MEMBERS_MAX = 20;
 /** A device that had no key to start a session with is asked again after so long. */
@@ -26,9 +26,9 @@ export const CLAIM_AGAIN_MS = 60_000;
 /** Users, or devices, in one request. */
 const ASKED_MAX = 100;
 /** Devices of one user. The rest of a longer list is ignored. */
-const DEVICES_MAX = 64;
+export const DEVICES_MAX = 64;
 /** Devices of one user that are known only from their letters. */
-const NEVER_LISTED_MAX = 256;
+export const NEVER_LISTED_MAX = 256;
 
 /**
  * What must be fetched before encrypting for all devices of these users: lists of devices first, then keys.
@@ -41,7 +41,8 @@ export async function needs(tx, users, sinceMs = 0) {
   const contacts = await Promise.all(users.map((user) => contactOf(tx, user)));
   const mustBeNew = (/** @type {Contact} */ it) => users.length <= SMALL_MEMBERS_MAX || !withRecovery(it).some(isKnown);
   const stale = contacts.filter(
-    (it) => it.isStale || !isWithin(tx, it.lookedAtMs ?? 0, FRESH_MS) || ((it.lookedAtMs ?? 0) < sinceMs && mustBeNew(it)),
+    (it) =>
+      it.isStale || !isWithin(tx, it.lookedAtMs ?? 0, FRESH_MS) || ((it.lookedAtMs ?? 0) < sinceMs && mustBeNew(it)),
   );
   const keys = contacts.flatMap((contact) =>
     withRecovery(contact)

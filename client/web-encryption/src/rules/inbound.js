@@ -28,12 +28,12 @@ import { createdAtMs, isSameDevice, nameOf, pushBounded, removeWhere } from "./r
 /** Each record under this prefix, followed by a session's key, marks that session for the backup. */
 export const TO_BACK_UP = "to-back-up/";
 /** A session may be on its way, so it is not requested earlier. */
-const GRACE_MS = 2_000;
+export const GRACE_MS = 2_000;
 /** Above it the oldest are forgotten, and requested again when their messages are read. */
 const MISSING_MAX = 1_000;
 /** The budget of unused sessions in the backup: of one other user, and of all. The second limits only strangers. */
-const UNUSED_OF_ONE_MAX = 1_000;
-const UNUSED_MAX = 20_000;
+export const UNUSED_OF_ONE_MAX = 1_000;
+export const UNUSED_MAX = 20_000;
 
 export const missingOf = (/** @type {Transaction} */ tx) => tx.record("missing", /** @type {Missing[]} */ ([]));
 

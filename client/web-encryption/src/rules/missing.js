@@ -5,6 +5,7 @@ import { isSameUser } from "../crypto/bytes.js";
 import { inboundAt, inboundKey, missingOf } from "./inbound.js";
 import { write } from "./olm.js";
 import { give, outboundOf } from "./outbound.js";
+import { pairOf } from "./pairs.js";
 import {
   contactOf,
   createdAtMs,
@@ -25,13 +26,13 @@ import { ALL, noteUnreadable } from "./unreadable.js";
  */
 
 /** A session is requested again after each of these times, and then no more. */
-const PAUSES_MS = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
+export const PAUSES_MS = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
 /** Sessions that are requested in one turn. */
 const ASKED_MAX = 50;
 /** Requests that wait for an answer. Above it the oldest are dropped. */
-const REQUESTS_MAX = 256;
+export const REQUESTS_MAX = 256;
 /** The same device is given the same session at most so often. */
-const ANSWER_AGAIN_MS = 10_000;
+export const ANSWER_AGAIN_MS = 10_000;
 
 /** Other devices' pending requests, the oldest first. */
 export const requestsOf = (/** @type {Transaction} */ tx) => tx.record("requests", /** @type {Request[]} */ ([]));
@@ -71,10 +72,17 @@ export async function ask(tx, users) {
   for (const missing of (await due(tx)).filter((it) => users.includes(it.owner.user))) {
     const { owner, conversation, id, isOlder, isFound, times } = missing;
     const before = (await inboundAt(tx, inboundKey(owner, id)))?.firstIndex;
+    const { key: conversation_key } = await pairOf(tx, conversation);
     // The sender's other devices can only show it. That a new device lacks old keys says nothing about a block.
     const isForAll = isOlder && (times === 0 || isFound) && !isSameUser(owner.user, tx.me.user);
     for (const device of isForAll ? (await contactOf(tx, owner.user)).devices.map((it) => it.id) : [owner.device]) {
-      const request = { conversation_id: conversation, session_id: id, device_id: owner.device, before };
+      const request = {
+        conversation_id: conversation,
+        conversation_key,
+        session_id: id,
+        device_id: owner.device,
+        before,
+      };
       await write(tx, { user: owner.user, device }, { type: "request", ...request });
     }
     missing.sinceMs = tx.nowMs;

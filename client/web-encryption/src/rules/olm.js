@@ -29,14 +29,14 @@ import { isRemoved, oneLetterOf } from "./statements.js";
 /** @typedef {{ address: Address, pickle: string, signingKey: string }} RecoveryAccount */
 
 /** Sessions with one device. */
-const SESSIONS_MAX = 5;
+export const SESSIONS_MAX = 5;
 /** Sessions, over all devices, that others have started and this device has not written to. */
-const STRANGERS_MAX = 2_000;
+export const STRANGERS_MAX = 2_000;
 /** A session that seems broken is replaced at most so often, so that nonsense does not use up keys. */
-const BROKEN_AGAIN_MS = 60 * 60_000;
+export const BROKEN_AGAIN_MS = 60 * 60_000;
 
 /** Letters in one session with a recovery device. Each is decrypted from the session's start, and vodozemac skips at most 2,000. */
-const RECOVERY_LETTERS_MAX = 1_000;
+export const RECOVERY_LETTERS_MAX = 1_000;
 
 const strangersOf = (/** @type {Transaction} */ tx) =>
   tx.record("strangers", /** @type {{ of: Address, id: string }[]} */ ([]));
@@ -122,7 +122,16 @@ export async function write(tx, to, body, { statements = [], gives } = {}) {
   if (body.type !== "statements") removeWhere(await strangersOf(tx), (it) => it.id === session.id);
   const text = `olm1.${message.kind}.${message.body}`;
   const holdsUp = body.type === "session" ? body.conversation_id : undefined;
-  (await queueOf(tx)).push({ id: newUlid(), to, body: text, attempts: 0, sinceMs: tx.nowMs, waitMs: 0, holdsUp, gives });
+  (await queueOf(tx)).push({
+    id: newUlid(),
+    to,
+    body: text,
+    attempts: 0,
+    sinceMs: tx.nowMs,
+    waitMs: 0,
+    holdsUp,
+    gives,
+  });
   return true;
 }
 

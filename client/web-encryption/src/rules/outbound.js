@@ -36,10 +36,10 @@ import { ALL, noteUnreadable, unreadableIn } from "./unreadable.js";
 export const ALGORITHM = "tertulia.megolm.v1";
 const CIPHERTEXT_BYTES = 32 * 1024;
 /** A session is rotated after so many messages or so long, which limits what a stolen one reveals. */
-const MESSAGES_MAX = 100;
-const AGE_MAX_MS = 7 * 24 * 60 * 60_000;
+export const MESSAGES_MAX = 100;
+export const AGE_MAX_MS = 7 * 24 * 60 * 60_000;
 /** So long after a session began, nobody is given it any more. */
-const REMEMBERED_MS = 30 * 24 * 60 * 60_000;
+export const REMEMBERED_MS = 30 * 24 * 60 * 60_000;
 
 /**
  * @param {Transaction} tx
@@ -98,7 +98,9 @@ export async function seal(tx, { conversation, tempId, messageId, content, files
  * @param {number} index
  */
 async function noteReaders(tx, { id, shares }, members, index) {
-  const given = new Set(Object.values(shares).flatMap((it) => (it.isGiven && !it.isRefused ? internalUserId(it.to.user) : [])));
+  const given = new Set(
+    Object.values(shares).flatMap((it) => (it.isGiven && !it.isRefused ? internalUserId(it.to.user) : [])),
+  );
   for (const user of members.filter((it) => !isSameUser(it, tx.me.user))) {
     const before = (await unreadableIn(tx, id))?.users[internalUserId(user)]?.before ?? 0;
     await noteUnreadable(tx, id, user, given.has(internalUserId(user)) ? Math.min(before, index) : ALL);

@@ -9,9 +9,9 @@ import { contactOf, isWithin, queueOf, removeWhere } from "./records.js";
 const SENT_MAX = 100;
 const SENT_BYTES = 48 * 1024;
 /** A message that holds nothing up is given up after so many attempts. If its device comes back, it requests the keys that it lacks. */
-const ATTEMPTS_MAX = 40;
-const AGAIN_FIRST_MS = 2_000;
-const AGAIN_MOST_MS = 10 * 60_000;
+export const ATTEMPTS_MAX = 40;
+export const AGAIN_FIRST_MS = 2_000;
+export const AGAIN_MOST_MS = 10 * 60_000;
 
 /** The next request's messages, the oldest first. */
 export async function unsent(/** @type {Transaction} */ tx) {
@@ -40,7 +40,7 @@ export async function sent(tx, ids, results) {
     message.sinceMs = tx.nowMs;
     message.waitMs = Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** message.attempts++);
     // A broken phone's queue stays full for good.
-    if (status === "limit_reached") delete message.holdsUp;
+    if (status === "limit_reached" && message.holdsUp) Object.assign(message, { holdsUp: undefined, attempts: 1 });
     if (status === "ok" || status === "not_found" || (message.attempts >= ATTEMPTS_MAX && !message.holdsUp))
       over.add(message);
     const isRefused = status !== "not_found" && !message.holdsUp;

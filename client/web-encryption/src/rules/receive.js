@@ -20,7 +20,7 @@ import { afterChangesOf } from "./trust.js";
  */
 
 /** Ids of messages that are remembered: more than a queue at the server holds. */
-const REMEMBERED_MAX = 1_024;
+export const REMEMBERED_MAX = 1_024;
 /** SHA-256 and session ids, in base64. */
 const DIGEST_BYTES = 43;
 

@@ -50,9 +50,20 @@ export async function isRecoveryRemoved(/** @type {Transaction} */ tx) {
 export const isRetired = async (tx, entryKey) =>
   isRemoved(await contactOf(tx, tx.me.user), await identityKeyOf(tx, entryKey));
 
-/** The backup that was in use last, while none is. */
+/** The backup that was in use last, while none is. `accepted` is the recovery device of one that the user has made since. */
 export const formerBackupOf = (/** @type {Transaction} */ tx) =>
-  tx.record("former-backup", /** @type {{ id: string, identityKey: string } | null} */ (null));
+  tx.record("former-backup", /** @type {{ id: string, identityKey: string, accepted?: string } | null} */ (null));
+
+export async function acceptRecovery(/** @type {Transaction} */ tx, /** @type {string} */ id) {
+  const former = await formerBackupOf(tx);
+  if (former) former.accepted = id;
+}
+
+/** Whether this recovery device of the user's may be somebody else's: whoever can sign in can replace the backup. */
+export async function isInDoubt(/** @type {Transaction} */ tx, /** @type {string} */ id) {
+  const former = await formerBackupOf(tx);
+  return former ? former.accepted !== id : listsOtherRecovery(tx);
+}
 
 export async function leaveBackup(/** @type {Transaction} */ tx) {
   const backup = await backupOf(tx);

@@ -9,7 +9,7 @@ import { accountOf, addUser, allContacts, contactOf, queueOf, removeWhere, untol
 /** @typedef {import("./records.js").Transaction} Transaction */
 
 /** Statements kept per user. Above it, only the removal of a device that still gets keys is accepted. */
-const STATEMENTS_MAX = 512;
+export const STATEMENTS_MAX = 512;
 /** The approvals that a removal can leave valid. */
 export const KEEPS_MAX = 20;
 /** The statements in one device message, in bytes of JSON. */

@@ -19,7 +19,7 @@ import {
   removeWhere,
   untoldUsers,
 } from "./records.js";
-import { listsOtherRecovery } from "./recovery.js";
+import { isInDoubt } from "./recovery.js";
 import { KEEPS_MAX, approvedBy, isRemoved, reach, removalsOf, signStatement } from "./statements.js";
 
 /** @typedef {import("../crypto/numbers.js").Half} Half */
@@ -77,7 +77,7 @@ export async function readers(tx, user) {
   const { recovery } = contact;
   if (!recovery || !isKnown(recovery) || isRemoved(contact, recovery.identityKey)) return devices;
   const isOwn = isSameUser(user, tx.me.user);
-  if (isOwn && (await listsOtherRecovery(tx))) return devices;
+  if (isOwn && (await isInDoubt(tx, recovery.id))) return devices;
   // It is in no safety number. So once a number was compared, it needs the approval of a device that gets keys itself.
   const isCompared = isOwn ? (await comparedUsers(tx)).length > 0 : contact.compared !== null;
   const isAccepted =

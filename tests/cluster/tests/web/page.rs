@@ -72,6 +72,11 @@ async fn the_chat_pages_encryption_tests_pass() {
 }
 
 #[tokio::test]
+async fn the_chat_pages_tests_of_devices_pass() {
+    run_tests("chat-devices.test.mjs").await;
+}
+
+#[tokio::test]
 async fn the_chat_pages_session_tests_pass() {
     run_tests("chat-session.test.mjs").await;
 }
@@ -80,7 +85,8 @@ async fn run_tests(file: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
     let cluster = builder.set("search.people", true).set("limits.enabled", false).patient().start().await;
     cluster.wait_for_level().await;
-    browser::run_tests(file, &[("TERTULIA_URL", &cluster.router_url(1))]).await;
+    let key = cluster.folder().join("pki/jwt.key.pem").display().to_string();
+    browser::run_tests(file, &[("TERTULIA_URL", &cluster.router_url(1)), ("TERTULIA_SIGNING_KEY", &key)]).await;
     cluster.assert_no_errors();
 }
 

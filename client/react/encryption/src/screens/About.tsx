@@ -27,7 +27,10 @@ export function About({ conversationId }: { conversationId: string }) {
       </Sheet>
     );
   return (
-    <Sheet title={text("encryption")} hint={text("explanation")}>
+    <Sheet
+      title={text("encryption")}
+      hint={isSecretSupplied(recovery) ? `${text("explanation")} ${text("keptByApp")}` : text("explanation")}
+    >
       {peerId !== null && !isNotes && (
         <ListItem icon="shield" label={text("safetyNumber")} onPress={() => open(<SafetyNumber userId={peerId} />)} />
       )}

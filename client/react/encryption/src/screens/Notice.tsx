@@ -2,6 +2,7 @@
 
 import { useEffect, useState, type ComponentProps } from "react";
 import { Pressable, View } from "react-native";
+import { newDeviceNotice } from "tertulia-client/views";
 import { useClient, useClientValue, useMembers } from "tertulia-react";
 import { Button, Icon, IconButton, Text, useOverlay, useSender, useTheme } from "tertulia-react-native/screens";
 import type { EncryptionScreens } from "tertulia-react-native/screens";
@@ -54,29 +55,40 @@ function useSending(conversationId: string) {
   return { progress, isWaiting };
 }
 
+/** Fetches the devices of the user and of another, so that a new one shows before anything is sent. */
+function useLookForDevices(userId: string) {
+  const encryption = useEncryption();
+  const isOnline = useClientValue(({ state }) => state === "online");
+  useEffect(() => {
+    if (isOnline) encryption?.devices.of(userId).catch(() => {});
+  }, [encryption, isOnline, userId]);
+}
+
 export function Notice({ chat }: ComponentProps<EncryptionScreens["Notice"]>) {
-  const [{ text, explain }, { userId: me }, { open }] = [useWords(), useClient(), useOverlay()];
-  const [{ progress, isWaiting }, { refusal, offer, view }] = [useSending(chat.id), useKeys()];
+  const [{ text, explain, date }, { userId: me }, { open }] = [useWords(), useClient(), useOverlay()];
+  const [{ progress, isWaiting }, { refusal, replacement, offer, view }] = [useSending(chat.id), useKeys()];
   const members = useMembers(chat.id).items.map(({ userId }) => userId);
   const users = [...new Set([me, chat.peerId ?? me, ...members])];
   const { value: changed = [], run } = useLoaded(({ devices }) => devices.withNewDevices(users), users.join());
+  const news = newDeviceNotice(me, changed);
+  useLookForDevices(chat.peerId ?? me);
   const name = useSender(isWaiting ? (chat.peerId ?? me) : (changed[0] ?? me));
   const isPreparing = useLasting(progress.done < progress.total, SETTLE_MS);
   const acknowledge = (users: string[]) => () => run(({ devices }) => devices.acknowledge(users));
   const review = { label: text("review"), onPress: () => open(<Devices />) };
 
   if (refusal) return <Line icon="warning" text={explain(refusal)} action={review} />;
+  if (replacement) {
+    const question = text("wasReplaced", { date: date(replacement.atMs) });
+    return <Line icon="warning" text={question} action={{ ...review, onPress: () => open(<Recovery />) }} />;
+  }
   if (isPreparing) return <Line icon="clock" text={text("preparing", progress)} />;
   if (isWaiting) return <Line icon="clock" text={text("waiting", { name })} />;
-  if (changed[0] === me)
-    return <Line icon="shield" text={text("ownNewDevice")} action={review} onDismiss={acknowledge([me])} />;
-  if (changed.length > 0) {
-    const [userId] = changed;
-    const verify = { label: text("verify"), onPress: () => open(<SafetyNumber userId={userId} />) };
-    return changed.length > 1 ? (
-      <Line icon="shield" text={text("newDevices")} onDismiss={acknowledge(changed)} />
-    ) : (
-      <Line icon="shield" text={text("newDevice", { name })} action={verify} onDismiss={acknowledge(changed)} />
+  if (news) {
+    const verify = { label: text("verify"), onPress: () => open(<SafetyNumber userId={news.userIds[0]} />) };
+    const action = { ownNewDevice: review, newDevice: verify, newDevices: undefined }[news.hint];
+    return (
+      <Line icon="shield" text={text(news.hint, { name })} action={action} onDismiss={acknowledge(news.userIds)} />
     );
   }
   if (offer) {

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "react";
 import { View } from "react-native";
-import { recoveryPage, signOutAdvice, type RecoveryChoice, type RecoveryStep } from "tertulia-client/views";
+import { isKeyKept, recoveryPage, signOutAdvice, type RecoveryChoice, type RecoveryStep } from "tertulia-client/views";
 import { useNative } from "tertulia-react-native";
 import { Button, Field, Sheet, Text, useOverlay } from "tertulia-react-native/screens";
 
@@ -14,13 +14,13 @@ import { useWords } from "./words";
 export const RecoverySheet = () => <Recovery />;
 
 export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
-  const [{ text }, { close, open, toast }] = [useWords(), useOverlay()];
-  const { recovery, view } = useKeys();
+  const [{ text, date }, { close, open, toast }] = [useWords(), useOverlay()];
+  const { recovery, replacement, view } = useKeys();
   const state = useLoaded(async () => view?.reload());
   const [step, setStep] = useState(first);
   const [typed, setTyped] = useState("");
   const page = state.value && recoveryPage(recovery, step);
-  const hasNothingToAsk = !view || (page === null && recovery !== "unknown");
+  const hasNothingToAsk = !view || (page === null && recovery !== "unknown" && !replacement);
   useEffect(() => {
     if (hasNothingToAsk) close();
   }, [hasNothingToAsk, close]);
@@ -35,6 +35,23 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
       else close();
     });
 
+  const answer = (wasUser: "yes" | "no") => () =>
+    state.run(async () => {
+      const key = await view?.answerReplacement(wasUser);
+      if (wasUser === "no") toast(text("othersSignedOut"));
+      if (key) open(<NewKey recoveryKey={key} />);
+    });
+
+  if (replacement)
+    return (
+      <Sheet title={text("recoveryKey")} hint={text("wasReplaced", { date: date(replacement.atMs) })}>
+        <Form state={state}>
+          <Text>{text("wasReplacedHint")}</Text>
+          <Button kind="secondary" label={text("wasMe")} disabled={state.isBusy} onPress={answer("yes")} />
+          <Button kind="danger" label={text("wasNotMe")} disabled={state.isBusy} onPress={answer("no")} />
+        </Form>
+      </Sheet>
+    );
   return (
     <Sheet
       title={text(step === "removed" ? "deviceRemoved" : "recoveryKey")}
@@ -72,12 +89,32 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
 function NewKey({ recoveryKey }: { recoveryKey: string }) {
   const [{ text, kit }, { close, toast, attempt }, { copyText }] = [useWords(), useOverlay(), useNative()];
   const copy = copyText && (() => attempt(() => copyText(recoveryKey).then(() => toast(kit.copied))));
+  // `null` while the key is shown.
+  const [typed, setTyped] = useState<string | null>(null);
+  if (typed !== null)
+    return (
+      <Sheet title={text("recoveryKey")}>
+        <View style={{ gap: 12, paddingHorizontal: 16, paddingVertical: 8 }}>
+          <Field
+            label={text("keyEnd")}
+            maxLength={200}
+            autoCapitalize="characters"
+            autoComplete="off"
+            autoCorrect={false}
+            value={typed}
+            onChangeText={setTyped}
+          />
+          <Button label={text("confirmKey")} disabled={!isKeyKept(recoveryKey, typed)} onPress={close} />
+          <Button kind="secondary" label={text("back")} onPress={() => setTyped(null)} />
+        </View>
+      </Sheet>
+    );
   return (
     <Sheet title={text("recoveryKey")} hint={text("saveKey")}>
       <View style={{ gap: 12, paddingHorizontal: 16, paddingVertical: 8 }}>
         <Groups text={recoveryKey} label={text("recoveryKey")} />
         {copy && <Button kind="secondary" label={kit.copy} onPress={copy} />}
-        <Button label={text("saved")} onPress={close} />
+        <Button label={text("saved")} onPress={() => setTyped("")} />
       </View>
     </Sheet>
   );

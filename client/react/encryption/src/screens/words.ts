@@ -11,6 +11,7 @@ type KitTexts = ReturnType<typeof useTexts>;
 interface Words {
   text: (key: keyof typeof en, values?: Record<string, string | number>) => string;
   explain: (error: unknown) => string;
+  date: (ms: number) => string;
   kit: KitTexts;
 }
 
@@ -23,7 +24,8 @@ export function wordsOf(kit: KitTexts): Words {
     const key = encryptionErrorOf(error);
     return key ? text(key) : errorText(kit, error);
   };
-  return { text, explain, kit };
+  const date = (ms: number) => new Date(ms).toLocaleDateString(kit.locale, { dateStyle: "medium" });
+  return { text, explain, date, kit };
 }
 
 export const useWords = () => wordsOf(useTexts());

@@ -15,6 +15,8 @@ export interface EncryptionScreens {
   Notice: ComponentType<{ chat: ConversationInfo; hasMissingKeys: boolean }>;
   /** The line for a run of messages whose keys are missing. */
   Unreadable?: ComponentType<{ run: UnreadableRun }>;
+  /** The button below a message that some members cannot read. */
+  SendAgain?: ComponentType<{ unreadableBy?: string[]; send: () => Promise<void> }>;
   /** The words of the checkbox with which a new group requires encryption. */
   groupOption(texts: Words): { label: string; detail: string };
   /** What a user must know before signing out. */

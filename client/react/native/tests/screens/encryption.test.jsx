@@ -89,7 +89,7 @@ test("a chat that refuses encryption has a notice in place of the composer, and 
   await show();
   await press(/^Omar/);
   await screen.findByText("This chat does not allow encrypted messages.");
-  expect([screen.queryByLabelText("Message"), screen.queryByText(/^Only the people/)]).toEqual([null, null]);
+  expect([screen.queryByLabelText("Message"), screen.queryByText(/^Messages in this chat/)]).toEqual([null, null]);
   await press("Continue without encryption");
   await screen.findByLabelText("Message");
   await press(/Details$/);
@@ -111,7 +111,7 @@ const tablet = () => ({ id: newUlid(), name: "Tablet", state: "known", isVerifie
 async function removeTablet() {
   await press(/^Tablet/);
   await press("Remove device");
-  await screen.findByText(/will not be able to read new messages/);
+  await screen.findByText(/may stay signed in/);
   await press("Remove device");
 }
 
@@ -121,7 +121,9 @@ test("an encrypted chat offers a recovery key until there is one", async () => {
   for (const name of [/^Omar/, "Set up", "Create a recovery key"]) await press(name);
   await screen.findByText(/CCCC\s+DDDD/);
   await press("I have saved it");
-  await screen.findByText(/^Only the people/);
+  await fireEvent.changeText(screen.getByLabelText(/last four/), "dddd");
+  await press("Confirm");
+  await screen.findByText(/^Messages in this chat/);
 });
 
 test("a sign-out offers a recovery key", async () => {
@@ -136,7 +138,9 @@ test("a new phone offers to restore, and has a way on without the key", async ()
   commit("omar", sealed("Hello"));
   await show({ backup: RECOVERY_KEY });
   for (const name of [/^Omar/, "Restore", "I lost my key"]) await press(name);
-  await screen.findByText(/^Nobody can recover it for you/);
+  await screen.findByText(/^Do you still have a device/);
+  await press("Create a new recovery key");
+  await screen.findByText(/^The new key replaces the old one/);
   await press("Create a new recovery key");
   await screen.findByText(/CCCC\s+DDDD/);
 });
@@ -145,7 +149,7 @@ test("with a supplied secret no screen mentions a key, and removing a device off
   commit("omar", sealed("Hello"));
   await show({ hasSuppliedSecret: true, otherDevices: [tablet()] });
   const mentions = () => screen.queryAllByText(/recovery key/i);
-  for (const name of [/^Omar/, /^Only the people/]) await press(name);
+  for (const name of [/^Omar/, /^Messages in this chat/]) await press(name);
   await screen.findByText("Your devices");
   expect(mentions()).toEqual([]);
   for (const name of ["Close", "Back", "Settings"]) await press(name);
@@ -209,4 +213,25 @@ test("a sender sees who cannot read a message, and it is sent again only when th
   await press("Send again");
   await waitFor(() => expect(screen.queryByText(/cannot read this message/)).toBeNull());
   expect(device.calls).toEqual(["sendAgain"]);
+});
+
+test("a key that was replaced elsewhere is asked about before the new one is entered", async () => {
+  commit("omar", sealed("Hello"));
+  let replacement = { id: "recovery", atMs: Date.UTC(2026, 2, 15, 12) };
+  const acceptReplacement = async (id) => id === replacement.id && (replacement = null);
+  await show({ backup: RECOVERY_KEY, backupReplacement: async () => replacement, acceptReplacement });
+  await press(/^Omar/);
+  await screen.findByText(/^Your recovery key was replaced on .*2026\. Was that you\?/);
+  for (const name of ["Review", "Yes, that was me"]) await press(name);
+  await screen.findByText(/^Enter your recovery key/);
+});
+
+test("Send again asks before it writes to a device that is not verified", async () => {
+  const { id } = commit("ana", sealed("Hello"));
+  await show({ unreadableBy: new Map([[id, ["omar"]]]), otherDevices: [tablet()] });
+  for (const name of [/^Omar/, "Send again"]) await press(name);
+  await screen.findByText(/a new device of .?Omar/);
+  expect(device.calls).toEqual([]);
+  await press("Send again");
+  await waitFor(() => expect(device.calls).toEqual(["sendAgain"]));
 });

@@ -10,7 +10,7 @@ export function placeholderOf(t: Words, message: Partial<MessageItem>): string;
  * @param {import("../rows.js").UnreadableRun} run
  * @param {import("../recovery.js").RecoveryState} recovery
  */
-export function unreadableLine(t: Words, { count, isMine }: import("../rows.js").UnreadableRun, recovery: import("../recovery.js").RecoveryState): {
+export function unreadableLine(t: Words, { count, isMine, wasSentAgain }: import("../rows.js").UnreadableRun, recovery: import("../recovery.js").RecoveryState): {
     text: string;
     offersRestore: boolean;
 };

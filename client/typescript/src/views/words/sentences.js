@@ -37,10 +37,10 @@ export function placeholderOf(t, message) {
  * @param {import("../rows.js").UnreadableRun} run
  * @param {import("../recovery.js").RecoveryState} recovery
  */
-export function unreadableLine(t, { count, isMine }, recovery) {
+export function unreadableLine(t, { count, isMine, wasSentAgain }, recovery) {
   const offersRestore = recovery === "locked";
   if (recovery === "awaited") return { text: `${t.unreadable(count)} ${t.keysAwaited}`, offersRestore };
-  const asks = !offersRestore && !isMine && recovery !== "unknown";
+  const asks = !offersRestore && !isMine && !wasSentAgain && recovery !== "unknown";
   return { text: asks ? `${t.unreadable(count)} ${t.askToResend(count)}` : t.unreadable(count), offersRestore };
 }
 

@@ -3,6 +3,7 @@ import { StyleSheet, View } from "react-native";
 import { unreadableByText } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
+import { useEncryption } from "../encryption";
 import { Button } from "../ui/buttons";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
@@ -18,13 +19,19 @@ export function UnreadableBy({ message }: MessageProps) {
     await sendAgain?.(message);
     setBusy(false);
   };
+  const SendAgain = useEncryption().screens?.SendAgain;
   if (!text) return null;
+  const button = SendAgain ? (
+    <SendAgain unreadableBy={message.unreadableBy} send={send} />
+  ) : (
+    <Button kind="link" label={t.sendAgain} disabled={isBusy} onPress={send} />
+  );
   return (
     <View style={styles.note}>
       <Text size="small" tone="quiet" style={styles.text}>
         {text}
       </Text>
-      {sendAgain && !message.isDeleted && <Button kind="link" label={t.sendAgain} disabled={isBusy} onPress={send} />}
+      {sendAgain && !message.isDeleted && message.decryptState !== "key_missing" && button}
     </View>
   );
 }

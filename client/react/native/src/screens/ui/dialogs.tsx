@@ -36,7 +36,7 @@ interface Question {
   /** A text field. Without one, the dialog only asks for confirmation. */
   field?: { label: string; value?: string; maxLength: number; isOptional?: boolean; isNumber?: boolean };
   /** A checkbox below the field. */
-  option?: { label: string; detail: string };
+  option?: { label: string; detail: string; isChecked?: boolean };
   /** Above the buttons. */
   children?: ReactNode;
   run: (text: string, isChecked: boolean) => unknown;
@@ -46,7 +46,7 @@ interface Question {
 function Ask({ title, hint, action, field, option, children, run }: Question) {
   const [t, overlay] = [useTexts(), useOverlay()];
   const [text, setText] = useState(field?.value ?? "");
-  const [isChecked, setChecked] = useState(false);
+  const [isChecked, setChecked] = useState(option?.isChecked ?? false);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const disabled = isBusy || (field && !field.isOptional && !text.trim());
