@@ -45,7 +45,7 @@ impl TertuliaClient {
     }
 
     /// The backup that has replaced this device's, until the user accepts or restores it. Ask whether it was them. If
-    /// not, sign out all others and create a new backup. Needs a connection.
+    /// not, sign out all others, forget their keys, and create a new backup. Needs a connection.
     pub fn backup_replacement(&self) -> Fallible<Option<BackupReplacement>> {
         Ok(self.0.backup_replacement()?.map(|it| BackupReplacement { id: it.id.to_string(), at_ms: it.at_ms }))
     }

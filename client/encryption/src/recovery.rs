@@ -124,6 +124,25 @@ impl Encryption {
         Ok(())
     }
 
+    /// Records that the app's secret opens the backup in use, which has this header.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn note_supplied(&self, connection: &Connection, header: &str) -> Result<(), EncryptionError> {
+        let note = "UPDATE encryption_account SET supplied_recovery_id = ?1 WHERE supplied_recovery_id IS NULL";
+        connection.execute(note, [Id(RecoveryDevice::id_of(header))])?;
+        Ok(())
+    }
+
+    /// Whether that was this very header. The server can change all in it but the salt.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn was_supplied(&self, connection: &Connection, header: &str) -> Result<bool, EncryptionError> {
+        let noted = "SELECT 1 FROM encryption_account WHERE supplied_recovery_id = ?1";
+        Ok(connection.prepare_cached(noted)?.exists([Id(RecoveryDevice::id_of(header))])?)
+    }
+
     /// Whether this is the secret of the backup that was in use last, and a device has retired that. A keychain can lag
     /// behind a replacement, and the server can hide one.
     ///

@@ -56,11 +56,18 @@ impl Client {
         if let Some(key) = previous.or(is_known.then_some(secret)).filter(|_| !is_used().unwrap_or(false)) {
             self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery: key.clone(), answer })?;
         }
-        match is_used()? {
-            false => Err(RecoveryKeyError::OfAnother.into()),
-            true if is_known || !(header.supplied || previous.is_some()) => Ok(()),
-            true => self.begin_supplied(secret, Some(body)),
+        if !is_used()? {
+            return Err(RecoveryKeyError::OfAnother.into());
         }
+        let (is_current, noted) = (open(secret).is_some_and(|it| it.current().is_some()), body.clone());
+        let was_supplied = self.with_keys(move |keys, store| {
+            if is_current {
+                keys.encryption().note_supplied(store.connection(), &noted)?;
+            }
+            Ok(keys.encryption().was_supplied(store.connection(), &noted)?)
+        })?;
+        let is_lost = was_supplied && !is_known;
+        if is_lost || previous.is_some() { self.begin_supplied(secret, Some(body)) } else { Ok(()) }
     }
 
     /// Like [`create_backup`](Self::create_backup), with a new secret of the app's. Use it only against a
@@ -89,12 +96,13 @@ impl Client {
 
     /// Returns the backup that has replaced this device's, unless the user has accepted it. Until they have, or have
     /// restored it, this device gives keys to neither. Ask whether it was them. If not, [sign out](Self::sign_out) all
-    /// others, and create a new backup.
+    /// others, [forget](Self::forget_device) the devices that are not approved, and create a new backup.
     ///
     /// # Errors
     /// If there is no connection.
     pub fn backup_replacement(&self) -> Result<Option<BackupReplacement>, ClientError> {
-        let Some(body) = self.backup_header()? else { return Ok(None) };
+        // Whoever has replaced it may have erased theirs since.
+        let body = self.backup_header()?.unwrap_or_default();
         let id = RecoveryDevice::id_of(&body);
         let at_ms = BackupHeader::from_body(&body).ok().and_then(|it| it.at_ms).unwrap_or(i64::MAX).min(now_ms());
         let doubts =

@@ -253,7 +253,10 @@ impl Message {
         let reached = |mark: Option<Count>| seq.zip(mark).is_some_and(|(seq, mark)| seq.0 <= mark.0);
         let Id(sender) = row.get::<_, Id<UserId>>("sender_id")?;
         let unreadable = crate::unreadable::ranges_in(row.get_ref("unreadable")?.as_str_or_null()?);
-        let is_unreadable = seq.is_some_and(|seq| unreadable.iter().any(|it| it.covers(sender, seq.into())));
+        let is_plain =
+            row.get::<_, i64>("decrypt_state")? == 0 && row.get::<_, Option<i64>>("deleted_at_ms")?.is_none();
+        let is_unreadable =
+            !is_plain && seq.is_some_and(|seq| unreadable.iter().any(|it| it.covers(sender, seq.into())));
         let status = match row.get("status")? {
             PENDING => MessageStatus::Pending,
             FAILED => MessageStatus::Failed,

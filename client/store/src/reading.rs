@@ -6,7 +6,7 @@
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior};
-use tertulia_shard_map::{ConversationId, MessageNo, Seq};
+use tertulia_shard_map::{ConversationId, MessageNo, Seq, UserId};
 
 use crate::{
     Reads, Store, StoreError,
@@ -18,7 +18,7 @@ use crate::{
 const UNREAD_REACH: u32 = 2_000;
 
 /// Others' unread messages in a range.
-const UNREAD: &str = "SELECT m.seq, m.decrypt_state NOT IN (0, 2), m.decrypt_state IN (1, 3), m.timer_state IS NOT NULL \
+const UNREAD: &str = "SELECT m.seq, m.decrypt_state NOT IN (0, 2), m.decrypt_state IN (1, 3), m.timer_state IS NOT NULL, m.sender_id \
     FROM conversations c JOIN messages m ON m.conversation_id = ?1 AND m.seq BETWEEN max(?2, c.read_seq + 1) AND ?3 \
     WHERE c.conversation_id = ?1 AND m.kind = 1 AND NOT m.silent AND m.sender_id <> ?4 AND m.deleted_at_ms IS NULL \
     ORDER BY m.seq";
@@ -45,6 +45,8 @@ pub struct Shown {
     messages: BTreeSet<Seq>,
     /// The screen has come down to this event.
     reached: Seq,
+    /// The server discards these users' keys, so their messages must not stop the mark.
+    pub blocked: BTreeSet<UserId>,
 }
 
 impl Shown {
@@ -55,6 +57,7 @@ impl Shown {
 
 struct UnreadMessage {
     seq: Seq,
+    sender: UserId,
     is_unreadable: bool,
     lacks_key: bool,
     has_timer: bool,
@@ -75,7 +78,14 @@ impl Reads<'_> {
         let mut unread = self.connection.prepare_cached(UNREAD)?;
         let rows = unread.query_map((Id(id), count(*range.start()), count(*range.end()), Id(self.user)), |row| {
             let seq = row.get::<_, Count>(0)?.into();
-            Ok(UnreadMessage { seq, is_unreadable: row.get(1)?, lacks_key: row.get(2)?, has_timer: row.get(3)? })
+            let Id(sender) = row.get(4)?;
+            Ok(UnreadMessage {
+                seq,
+                sender,
+                is_unreadable: row.get(1)?,
+                lacks_key: row.get(2)?,
+                has_timer: row.get(3)?,
+            })
         })?;
         rows.collect()
     }
@@ -91,7 +101,9 @@ impl Reads<'_> {
         shown: &mut Shown,
     ) -> Result<(), StoreError> {
         shown.messages.extend(self.unread_in(id, range)?.iter().filter(|it| !it.is_unreadable).map(|it| it.seq));
-        shown.reached = shown.reached.max(*range.end());
+        let held = "SELECT coalesce((SELECT held_seq FROM conversations WHERE conversation_id = ?1), 0)";
+        let held: Count = self.connection.prepare_cached(held)?.query_row([Id(id)], |row| row.get(0))?;
+        shown.reached = shown.reached.max(Seq::from(held).min(*range.end()));
         Ok(())
     }
 
@@ -116,6 +128,9 @@ impl Reads<'_> {
     pub fn readable_to(self, id: ConversationId, shown: &Shown, keys: MissingKeys) -> Result<Seq, StoreError> {
         let (mut last_shown, mut has_unshown) = (Seq::ZERO, false);
         for message in self.unread_in(id, &(Seq::ZERO..=shown.reached))? {
+            if message.lacks_key && shown.blocked.contains(&message.sender) {
+                continue;
+            }
             has_unshown = !shown.messages.contains(&message.seq);
             if !has_unshown {
                 last_shown = message.seq;

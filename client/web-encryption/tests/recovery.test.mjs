@@ -389,3 +389,38 @@ test("a connected device publishes its recovery device when the level rises", as
   await eventually("the recovery device", () => stage.recoveryOf("bea"));
   assert.ok(bea.client.features.hasEncryptionPolicy);
 });
+
+test("a backup that was erased or made unreadable elsewhere is asked about, also with a supplied secret", async (t) => {
+  const [stage, pass, secrets] = [await open(t), clock(t), [randomBytes(32)]];
+  const recoverySecret = ({ replace }) => (replace && secrets.unshift(randomBytes(32)), secrets);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
+  await ana.encryption.createBackup();
+  await usesBackup(bea);
+  await Promise.all([ana.close(), bea.close()]);
+  stage.backups.delete("ana");
+  stage.backups.get("bea").body = "x";
+  pass(60_000);
+  for (const [{ user, profile }, options] of [[ana], [bea, { recoverySecret }]]) {
+    const { encryption } = await stage.app(user, { profile, ...options });
+    await eventually("the question", () => encryption.backupReplacement());
+    await encryption.rejectReplacement();
+    assert.equal(await encryption.backupReplacement(), null);
+  }
+});
+
+test("a header without its earlier backups does not move the backup back to a stolen secret", async (t) => {
+  const [stage, pass, secrets] = [await open(t), clock(t), [randomBytes(32)]];
+  const phone = await stage.app("bea", { recoverySecret: () => secrets });
+  await usesBackup(phone);
+  secrets.unshift(randomBytes(32));
+  await phone.encryption.replaceSuppliedSecret();
+  await phone.close();
+  const body = JSON.stringify({ ...JSON.parse(stage.backups.get("bea").body), replaced: [] });
+  stage.backups.get("bea").body = body;
+  const lastCheck = () => phone.profile.records.get("secret-check");
+  const before = lastCheck();
+  pass(8 * 86_400_000);
+  await stage.app("bea", { recoverySecret: () => secrets[1], profile: phone.profile });
+  await eventually("the check", () => lastCheck() !== before);
+  assert.equal(stage.backups.get("bea").body, body);
+});

@@ -186,7 +186,8 @@ impl Steps<'_> {
         let Ok(other) = range.other_than(user) else { return Ok(None) };
         for member in [user, other] {
             let read = ConversationRead { conversation, reader: Reader::Member(member) };
-            if self.ask(Key::Conversation(conversation), read).await?.is_follower {
+            let found = self.ask(Key::Conversation(conversation), read).await?;
+            if found.is_follower || range.to_seq > found.last_seq {
                 return Err(Failure::Refused(Refusal::NotFound));
             }
         }

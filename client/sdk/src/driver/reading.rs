@@ -138,7 +138,8 @@ impl Driver {
     }
 
     fn move_mark(&mut self, conversation: ConversationId) -> Result<Option<Input>, ClientError> {
-        let Some(shown) = self.reading.shown.get(&conversation) else { return Ok(None) };
+        let Some(shown) = self.reading.shown.get_mut(&conversation) else { return Ok(None) };
+        shown.blocked = self.encrypter.blocked().cloned().unwrap_or_default();
         if let Some(first) = self.store.reads().lacks_unread_before(conversation)? {
             return Ok(self.reading.ask_for_older(conversation, first));
         }

@@ -260,6 +260,11 @@ impl Encrypter {
         (self.is_server_restored, self.is_due) = (true, true);
     }
 
+    /// Whom the user has blocked. It is known only while sessions are missing.
+    pub const fn blocked(&self) -> Option<&BTreeSet<UserId>> {
+        if let Blocks::Known(blocked) = &self.blocks { Some(blocked) } else { None }
+    }
+
     /// Reports that the user may have blocked or unblocked somebody.
     pub fn blocks_changed(&mut self) {
         let is_asked = matches!(self.blocks, Blocks::Underway | Blocks::Outdated);

@@ -318,7 +318,11 @@ impl Encrypter {
             self.store_device_lists(&[self.encryption.user()], listed, store, now_ms())?;
             self.encryption.remove_recovery(store.connection())?;
         }
-        self.use_backup(backup, store)
+        self.use_backup(backup, store)?;
+        if backup.header.supplied {
+            self.encryption.note_supplied(store.connection(), &backup.header.to_body())?;
+        }
+        Ok(())
     }
 
     pub(super) fn use_backup(&mut self, backup: &NewBackup, store: &mut Store) -> Result<(), EncryptionError> {

@@ -144,3 +144,14 @@ fn the_read_mark_follows_the_shared_table() {
         );
     }
 }
+
+#[test]
+fn the_read_mark_passes_a_blocked_users_ciphertext_and_nothing_that_is_not_stored() {
+    let sealed = event(1, "message", json!({ "ciphertext": "AAAA", "timer": { "after_s": 5, "from": "reading" } }));
+    let (mut store, mut shown) = (store(), crate::Shown::default());
+    shown.blocked.insert(sealed.sender_id);
+    store.commit(&[taken(vec![sealed], None, WindowEnd::After)]).expect("committed");
+    store.reads().note_shown(conversation(), &(Seq::ZERO..=Seq::new(9)), &mut shown).expect("it is read");
+    let mark = store.reads().readable_to(conversation(), &shown, crate::MissingKeys::MayNeverCome);
+    assert_eq!(mark.expect("it is read"), Seq::new(1));
+}

@@ -176,13 +176,16 @@ function newKeysView(client, encryption) {
   }
 
   /**
-   * *No* signs out all other devices and replaces the key. It resolves with the new one, unless the app supplies the secret.
+   * *No* signs out all other devices, removes those that are not approved, and replaces the key.
+   * It resolves with the new one, unless the app supplies the secret.
    * @param {"yes" | "no"} wasUser
    */
   async function answerReplacement(wasUser) {
     try {
       if (wasUser === "yes") return void (await encryption.acceptReplacement?.(keys.replacement?.id ?? ""));
       await signOutOthers();
+      for (const { id, isVerified } of await devices.otherDevices(client, encryption))
+        if (!isVerified) await encryption.devices.forget(id);
       return await encryption.rejectReplacement?.();
     } finally {
       await reload().catch(() => {});

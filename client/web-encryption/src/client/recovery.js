@@ -71,8 +71,9 @@ export class Recovery {
   /** The server's backup, if it has replaced this device's and the user has not accepted it. `id` is its recovery device's. */
   async replacement() {
     const former = await this.#parts.vault.transact(formerBackupOf);
-    const body = former && (await this.#parts.server.backup());
-    if (!former || !body) return null;
+    if (!former) return null;
+    // Whoever has replaced it may have erased theirs since.
+    const body = (await this.#parts.server.backup()) ?? "";
     const id = await recoveryDeviceId(body);
     return id === former.accepted ? null : { id, atMs: Math.min(readHeader(body)?.at_ms ?? Infinity, Date.now()) };
   }

@@ -21,9 +21,12 @@ const TIMEOUT_MS = 60_000;
 const AGAIN_FIRST_MS = 5_000;
 const AGAIN_MOST_MS = 10 * 60_000;
 const CHECK_EVERY_MS = 7 * 24 * 60 * 60_000;
+/** The errors which show that somebody else has made the server's backup, or has ended this device's. */
+const OF_ANOTHER = ["wrong_recovery_key", "too_new", "secret_replaced"];
 
-/** When this device last knew that the app's secret opens the backup in use. */
-const checkOf = (/** @type {import("../rules/records.js").Transaction} */ tx) => tx.record("secret-check", { atMs: 0 });
+/** When this device last checked the app's secret, and the header that it opened. */
+const checkOf = (/** @type {import("../rules/records.js").Transaction} */ tx) =>
+  tx.record("secret-check", /** @type {{ atMs: number, body?: string }} */ ({ atMs: 0 }));
 
 export class SuppliedSecret {
   #parts;
@@ -66,21 +69,36 @@ export class SuppliedSecret {
     if (this.#isBusy || (backup && (isChecked || !backup.isSupplied))) return;
     this.#isBusy = true;
     this.attempt = (backup ? this.#check() : this.#apply({ replace: false }))
-      .catch((error) => this.#isStopped || this.#parts.notices.failed(error))
+      .catch((error) => this.#isStopped || this.#failed(error))
       .then(() => this.#pause());
+  }
+
+  async #failed(/** @type {unknown} */ error) {
+    const { notices, vault } = this.#parts;
+    notices.failed(error);
+    if (this.isOfAnother || !OF_ANOTHER.includes(codeOf(error) ?? "")) return;
+    this.isOfAnother = true;
+    if (await vault.transact(formerBackupOf).catch(() => null)) notices.emit("backup", "replaced");
   }
 
   /** If the app has lost the secret and made another, this device's key is the last way to move the backup to that one. */
   async #check() {
     const secrets = await this.#secrets({ replace: false, check: true });
     const inUse = secrets.length > 0 && (await this.#parts.backups.inUse());
-    // A keychain that lags behind has the secret of an earlier backup.
-    if (inUse && !(await entryKeyOf(inUse.header, secrets[0]))) await this.#start(secrets[0], inUse);
+    const { body } = await this.#parts.vault.transact(checkOf);
+    // A keychain that lags behind has the secret of an earlier backup. Only the header lists those, so it must be unchanged.
+    if (inUse && inUse.body === (body ?? inUse.body) && !(await entryKeyOf(inUse.header, secrets[0])))
+      await this.#start(secrets[0], inUse);
     await this.#noteChecked();
   }
 
-  #noteChecked() {
-    return this.#parts.vault.transact(async (tx) => void ((await checkOf(tx)).atMs = tx.nowMs));
+  async #noteChecked() {
+    const inUse = await this.#parts.backups.inUse();
+    await this.#parts.vault.transact(async (tx) => {
+      const check = await checkOf(tx);
+      check.atMs = tx.nowMs;
+      if (readHeader(check.body ?? "")?.salt !== inUse?.header.salt) check.body = inUse?.body;
+    });
   }
 
   /** Also after a success, so that a server which keeps losing the backup causes no stream of questions. */
@@ -132,8 +150,8 @@ export class SuppliedSecret {
 
   async #succeeded() {
     this.isOfAnother = false;
-    await this.#noteChecked();
     this.#parts.done();
+    await this.#noteChecked().catch((error) => this.#parts.notices.failed(error));
   }
 
   /** @param {Parameters<RecoverySecret>[0]} request */
@@ -184,9 +202,6 @@ export class SuppliedSecret {
     entryKey ??= replace ? (inUse?.entryKey ?? null) : null;
     if (!entryKey) {
       if (!inUse) await this.#readOlderEntries(header, current);
-      const isNews = !this.isOfAnother && (await this.#parts.vault.transact(formerBackupOf));
-      this.isOfAnother = true;
-      if (isNews) this.#parts.notices.emit("backup", "replaced");
       throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
     }
     await this.#start(current, { body, entryKey });

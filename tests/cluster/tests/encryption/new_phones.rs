@@ -67,7 +67,7 @@ async fn a_report_needs_two_members_and_reveals_no_block() {
     let created = tara.ask("POST", "/v1/conversations", Some(group)).await;
     let path = &format!("/v1/conversations/{}/kept", created["message"]["conversation_id"].as_str().unwrap());
     let range = |reader: &Rest, sender: UserId| -> Value {
-        json!({ "reader_id": reader.login.user, "sender_id": sender, "from_seq": 2, "to_seq": 3, "state": "unreadable" })
+        json!({ "reader_id": reader.login.user, "sender_id": sender, "from_seq": 1, "to_seq": 1, "state": "unreadable" })
     };
     let report = |reader, sender: &Rest| Some(json!({ "unreadable": range(reader, sender.login.user) }));
     let of_tara = async || tara.ask("PATCH", path, Some(json!({}))).await["kept"]["unreadable"].take();
@@ -75,6 +75,9 @@ async fn a_report_needs_two_members_and_reveals_no_block() {
     assert_eq!(stranger.refused("PATCH", path, report(&stranger, &tara)).await.1, "not_found");
     assert_eq!(carl.refused("PATCH", path, report(&carl, &stranger)).await.1, "not_found");
     assert_eq!(tara.refused("PATCH", path, report(&carl, &tara)).await.1, "bad_request");
+    let mut ahead = range(&carl, tara.login.user);
+    ahead["to_seq"] = 2.into();
+    assert_eq!(carl.refused("PATCH", path, Some(json!({ "unreadable": ahead }))).await.1, "not_found");
     let block = &format!("/v1/blocks/{}", tara.login.user);
     for (method, expected) in [("PUT", Value::Null), ("DELETE", json!([range(&carl, tara.login.user)]))] {
         carl.ask(method, block, None).await;
