@@ -29,6 +29,7 @@ pub mod reactions;
 pub mod reports;
 mod role;
 pub mod sanctions;
+pub mod setting_access;
 mod settings;
 mod shadow;
 mod sign_outs;

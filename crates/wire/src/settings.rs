@@ -22,13 +22,13 @@ use crate::{
         INVITATION_CODE_BYTES_MIN, SLOW_MODE_S_MAX,
     },
     role::RoleName,
+    setting_access::{Setter, Setting, SettingScope, sets, settings},
     timer::{Timer, TimerStart, check_after_s, check_days},
     unix_ms::UnixMs,
 };
 
-fields! {
-    /// A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its
-    /// retention, `picture_url`, and those that only the back end sets.
+settings! {
+    /// A conversation's settings, shared by all members.
     state ConversationSettings {
         /// The event that last changed the settings. Of two copies, the one with the higher `seq` is newer.
         seq: Seq,
@@ -49,86 +49,119 @@ fields! {
     change SettingsChange at "change.settings.";
 
     /// The group's description: up to 2,048 bytes, which may have line breaks.
+    #[set(groups: Members, direct: Nobody, scope: Conversations)]
     description: String = String::new(), since OPEN_FIELDS, checked by check_description;
-    /// The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back
-    /// end sets it.
+    /// The picture: an http or https URL of up to 2,048 bytes; empty for none.
+    #[set(groups: Members, direct: BackEnd, scope: Conversations, direct_scope: AppData)]
     picture_url: String = String::new(), since OPEN_FIELDS, checked by check_url;
     /// The lowest role that may send and edit. `admin` makes an announcement group; members can still react.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     who_writes: RoleName = RoleName::Member, since OPEN_FIELDS;
     /// The lowest role that may add and invite members.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     who_adds: RoleName = RoleName::Admin, since OPEN_FIELDS;
     /// The lowest role that may change the name, pins and settings.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     who_changes: RoleName = RoleName::Admin, since OPEN_FIELDS;
     /// The lowest role that may use `mentions_all`.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     who_mentions_all: RoleName = RoleName::Admin, since OPEN_FIELDS;
     /// Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id
     /// is no secret.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     open: bool = false, since OPEN_FIELDS;
     /// The app's own data.
+    #[set(groups: Members, direct: Members, scope: Conversations)]
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
     /// New messages disappear after this many seconds, at most a year. 0: they stay.
+    #[set(groups: Members, direct: Members, scope: Conversations)]
     disappear_after_s: u32 = 0, since SAFETY, checked by check_after_s;
     /// What starts the time of `disappear_after_s`. In a large group or a room it is always the sending.
+    #[set(groups: Members, direct: Members, scope: Conversations)]
     disappear_from: TimerStart = TimerStart::Sending, since SAFETY;
     /// The server keeps events for this many days, at most 36,500. 0: as long as the cluster does.
+    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     retention_days: u32 = 0, since SAFETY, checked by check_days;
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
+    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     retention_messages: u32 = 0, since SAFETY;
-    /// What the conversation is to the app, such as `match` or `order`. Only the back end sets it.
+    /// What the conversation is to the app, such as `match` or `order`.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
     r#type: String = String::new(), since APP_RULES, checked by check_type;
-    /// Members of a closed conversation can only read. Only the back end sets it.
+    /// Members of a closed conversation can only read.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
     closed: bool = false, since APP_RULES;
-    /// The text that members see while it is closed. Only the back end sets it.
+    /// The text that members see while it is closed.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
     closed_reason: String = String::new(), since APP_RULES, checked by check_reason;
     /// The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets
     /// `rate_limited`.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     slow_mode_s: u32 = 0, since APP_RULES, checked by check_slow_mode;
     /// What those who join from now on can read: the events since they joined, or all.
+    #[set(groups: Admins, direct: Nobody, scope: Conversations)]
     history: HistoryAccess = HistoryAccess::Joined, since APP_RULES;
-    /// What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it.
+    /// What a direct conversation is about: one line of up to 128 bytes.
+    #[set(groups: Nobody, direct: BackEnd, scope: AppData)]
     title: String = String::new(), since crate::level::APP_DATA, in "v0_4", checked by check_title;
-    /// Data that only the app's back end can write.
+    /// The back end's own data.
+    #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
     app_data: Custom = Custom::default(), since crate::level::APP_DATA, in "v0_4", checked by check_custom;
-    /// Whether users can change no setting and no name. They can still pin. Only the back end sets it.
+    /// Whether users can change no setting and no name. They can still pin.
+    #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
     locked: bool = false, since crate::level::APP_DATA, in "v0_4";
-    /// Whether lists leave the conversation out while it has no message. Only the back end sets it.
+    /// Whether lists leave the conversation out while it has no message.
+    #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
     hidden_until_message: bool = false, since crate::level::APP_DATA, in "v0_4";
     /// Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500
-    /// members. The back end sets it, or a user who creates a group.
+    /// members. A user who creates a group may set it too.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Encryption)]
     encrypted: bool = false, since crate::level::REQUIRED_ENCRYPTION, in "v0_4";
-    /// The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back
-    /// end sets it.
+    /// The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Encryption)]
     encryption: EncryptionPolicy = EncryptionPolicy::Unset, since crate::level::ENCRYPTION_POLICY, in "v0_5";
     /// Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it
     /// off.
+    #[set(groups: Members, direct: Members, scope: Encryption)]
     encryption_on: bool = false, since crate::level::ENCRYPTION_POLICY, in "v0_5";
-    /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the
-    /// back end sets it, and it cannot be turned off.
+    /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot
+    /// be turned off.
+    #[set(groups: BackEnd, direct: Nobody, scope: Ownership)]
     app_owned: bool = false, since crate::level::APP_OWNERSHIP, in "v0_5", omitted if "std::ops::Not::not";
-    /// The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the
-    /// back end sets it, and only once.
+    /// The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. It is set
+    /// only once.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Teams)]
     team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
         omitted if "String::is_empty";
-    /// Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets
-    /// `encryption: never`. Only the back end sets it.
+    /// Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption:
+    /// never`.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     audience: RoomAudience = RoomAudience::Nobody, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
-    /// What the audience may do. Only the back end sets it.
+    /// What the audience may do.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     audience_may: AudienceRight = AudienceRight::Read, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
     /// The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not
-    /// count. Only the back end sets it.
+    /// count.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     audience_rate: u32 = RATE_DEFAULT, since crate::level::ROOMS, in "v0_5", checked by check_rate, omitted if "is_default_rate";
-    /// Whether a room admits people without an account, by a token that names it. Only the back end sets it.
+    /// Whether a room admits people without an account, by a token that names it.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     visitors: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
-    /// Whether a message makes its sender a follower of the room. Only the back end sets it.
+    /// Whether a message makes its sender a follower of the room.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     writers_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
-    /// Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it.
+    /// Whether a message makes followers of those whom it mentions, so that they are notified.
+    #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     mentioned_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
     /// The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes
-    /// it. An id of 26 zeros means nobody. Only the back end sets it.
+    /// it. An id of 26 zeros means nobody.
+    #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
     belongs_to: UserId = NOBODY, since crate::level::ANSWERS, in "v0_5", omitted if "is_nobody";
     /// The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone.
+    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     reactions: AllowedReactions = AllowedReactions::Any, since crate::level::COUNTS, in "v0_6", omitted if "is_default";
     /// Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off.
+    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     reaction_list: Vec<String> = Vec::new(), since crate::level::COUNTS, in "v0_6", checked by check_reactions,
         omitted if "Vec::is_empty";
 }
@@ -237,109 +270,25 @@ impl ConversationSettings {
 impl SettingsChange {
     /// Whether the change affects permissions or retention, which ordinary members may never change.
     pub const fn has_rules(&self) -> bool {
-        let Self {
-            who_writes,
-            who_adds,
-            who_changes,
-            who_mentions_all,
-            open,
-            retention_days,
-            retention_messages,
-            slow_mode_s,
-            history,
-            r#type: _,
-            closed: _,
-            closed_reason: _,
-            disappear_after_s: _,
-            disappear_from: _,
-            description: _,
-            picture_url: _,
-            custom: _,
-            #[cfg(feature = "v0_4")]
-                title: _,
-            #[cfg(feature = "v0_4")]
-                app_data: _,
-            #[cfg(feature = "v0_4")]
-                locked: _,
-            #[cfg(feature = "v0_4")]
-                hidden_until_message: _,
-            #[cfg(feature = "v0_4")]
-                encrypted: _,
-            #[cfg(feature = "v0_5")]
-                encryption: _,
-            #[cfg(feature = "v0_5")]
-                encryption_on: _,
-            #[cfg(feature = "v0_5")]
-                app_owned: _,
-            #[cfg(feature = "v0_5")]
-                team: _,
-            #[cfg(feature = "v0_5")]
-                audience: _,
-            #[cfg(feature = "v0_5")]
-                audience_may: _,
-            #[cfg(feature = "v0_5")]
-                audience_rate: _,
-            #[cfg(feature = "v0_5")]
-                visitors: _,
-            #[cfg(feature = "v0_5")]
-                writers_follow: _,
-            #[cfg(feature = "v0_5")]
-                mentioned_follow: _,
-            #[cfg(feature = "v0_5")]
-                belongs_to: _,
-            #[cfg(feature = "v0_6")]
-            reactions,
-            #[cfg(feature = "v0_6")]
-            reaction_list,
-        } = self;
-        #[cfg(feature = "v0_6")]
-        if reactions.is_some() || reaction_list.is_some() {
-            return true;
-        }
-        who_writes.is_some()
-            || who_adds.is_some()
-            || who_changes.is_some()
-            || who_mentions_all.is_some()
-            || open.is_some()
-            || retention_days.is_some()
-            || retention_messages.is_some()
-            || slow_mode_s.is_some()
-            || history.is_some()
+        sets!(self, Setting { in_groups: Setter::Admins, .. })
     }
 
     /// Whether only the app's back end may make the change in a conversation that exists.
     pub const fn needs_back_end(&self) -> bool {
-        #[cfg(feature = "v0_4")]
-        if self.has_app_data() || self.encrypted.is_some() {
-            return true;
-        }
-        #[cfg(feature = "v0_5")]
-        if self.encryption.is_some()
-            || self.app_owned.is_some()
-            || self.team.is_some()
-            || self.belongs_to.is_some()
-            || self.has_audience()
-        {
-            return true;
-        }
-        self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()
+        use Setter::{BackEnd, Nobody};
+        sets!(self, Setting { in_groups: BackEnd | Nobody, in_direct: BackEnd | Nobody, .. })
     }
 
     /// Whether it sets one of a room's settings.
     #[cfg(feature = "v0_5")]
     pub const fn has_audience(&self) -> bool {
-        self.audience.is_some()
-            || self.audience_may.is_some()
-            || self.audience_rate.is_some()
-            || self.visitors.is_some()
-            || self.writers_follow.is_some()
-            || self.mentioned_follow.is_some()
+        sets!(self, Setting { scope: SettingScope::Rooms, .. })
     }
 
     /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`.
     #[cfg(feature = "v0_4")]
     pub const fn has_app_data(&self) -> bool {
-        self.title.is_some() || self.app_data.is_some() || self.locked.is_some() || self.hidden_until_message.is_some()
+        sets!(self, Setting { scope: SettingScope::AppData, .. })
     }
 }
 
@@ -437,8 +386,7 @@ pub struct ConversationChange {
     /// 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`,
-    /// `history`, `slow_mode_s`, `reactions`, `reaction_list`, `who_…` and `retention_…`.
+    /// Any of the settings; the others stay. Needs the role in `who_changes`. Some settings need more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settings: Option<SettingsChange>,
     /// A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it

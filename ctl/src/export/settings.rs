@@ -3,15 +3,12 @@
 use std::mem;
 
 use anyhow::bail;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{ConversationSettings, HistoryAccess, SettingsChange};
 
 use super::start::Start;
 use crate::lines::Id;
-
-/// The fields that no `SettingsChange` has, and the team, which is in the conversation's own line.
-const NOT_SETTABLE: [&str; 7] = ["team", "key", "seq", "pinned", "invitations", "had_read_timers", "continued_in"];
 
 /// The state that importing the lines so far would give the current conversation.
 #[derive(Debug, Clone, Default)]
@@ -81,8 +78,8 @@ pub fn difference(
     is_wanted: impl Fn(&str) -> bool,
 ) -> anyhow::Result<SettingsChange> {
     let (before, mut fields) = (Value::Object(all_fields(before)?), all_fields(after)?);
-    fields
-        .retain(|field, value| is_wanted(field) && before[field] != *value && !NOT_SETTABLE.contains(&field.as_str()));
+    // The team is in the conversation's own line.
+    fields.retain(|field, value| is_wanted(field) && before[field] != *value && field != "team");
     let mut change: SettingsChange = serde_json::from_value(Value::Object(fields))?;
     // Copy the app's JSON directly, to keep the order of its keys.
     change.custom = change.custom.map(|_| after.custom.clone());
@@ -90,21 +87,10 @@ pub fn difference(
     Ok(change)
 }
 
-/// With those that are omitted at their default, and can return to it.
 fn all_fields(settings: &ConversationSettings) -> anyhow::Result<Map<String, Value>> {
-    let Value::Object(mut fields) = serde_json::to_value(settings)? else {
+    let Value::Object(fields) = serde_json::to_value(settings.to_change())? else {
         bail!("the settings are not a JSON object")
     };
-    let omitted = [
-        ("belongs_to", json!(settings.belongs_to)),
-        ("audience", json!(settings.audience)),
-        ("audience_may", json!(settings.audience_may)),
-        ("audience_rate", json!(settings.audience_rate)),
-        ("visitors", json!(settings.visitors)),
-        ("writers_follow", json!(settings.writers_follow)),
-        ("mentioned_follow", json!(settings.mentioned_follow)),
-    ];
-    fields.extend(omitted.map(|(name, value)| (name.to_owned(), value)));
     Ok(fields)
 }
 
@@ -118,5 +104,12 @@ mod tests {
         let (mut written, changed) = (Written::default(), ["retention_days".to_owned()]);
         let lines = [1, 30, 0, 30].map(|days| written.set(&keeping(days), &changed, &keeping(30)).unwrap());
         assert_eq!(lines.map(|change| change?.retention_days), [None, Some(30), None, None]);
+    }
+
+    #[test]
+    fn a_setting_that_returns_to_its_default_is_written() {
+        let before = serde_json::from_str(r#"{"reactions": "listed", "reaction_list": ["+1"]}"#).unwrap();
+        let change = difference(&before, &ConversationSettings::default(), |_| true).unwrap();
+        assert_eq!(serde_json::to_string(&change).unwrap(), r#"{"reactions":"any","reaction_list":[]}"#);
     }
 }

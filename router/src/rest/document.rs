@@ -3,6 +3,8 @@
 //! Parameters, bodies and responses are described beside the handlers. Authentication and error responses follow from
 //! the route, and are added here.
 
+mod setters;
+
 use tertulia_runtime::config::Access;
 use utoipa::{
     OpenApi,
@@ -237,6 +239,8 @@ fn complete(document: &mut openapi::OpenApi) {
     let socket = socket_payloads::describe(components);
     limit_attachments(components.schemas.get_mut("FileAttachment"));
     forget_unknown(components.schemas.get_mut("ClientEventKind"));
+    setters::describe(components.schemas.get_mut("ConversationSettings"));
+    setters::describe(components.schemas.get_mut("SettingsChange"));
     document.extensions = Some([("x-socket", socket)].into_iter().collect());
     for (path, item) in &mut document.paths.paths {
         let scheme = if path.starts_with("/v1/app/") { API_KEY } else { USER_TOKEN };

@@ -4,7 +4,10 @@ use tertulia_runtime::config::{
     Access::{Read, Write},
     Resource, Scope,
 };
-use tertulia_wire::client::{Command, ErrorCode, Event, SettingsChange};
+use tertulia_wire::{
+    client::{Command, ErrorCode, Event, SettingsChange},
+    setting_access::{Setting, SettingScope},
+};
 
 use super::{Problem, caller::AsApp};
 
@@ -18,6 +21,18 @@ impl Unreadable {
     pub fn remove_from(&self, event: &mut Event) {
         event.settings.take_if(|_| self.settings);
         event.app_data.take_if(|_| self.app_data);
+    }
+}
+
+/// `None` if the scope of the route is enough.
+pub(super) const fn resource_of(scope: SettingScope) -> Option<Resource> {
+    match scope {
+        SettingScope::Conversations => None,
+        SettingScope::AppData => Some(Resource::AppData),
+        SettingScope::Encryption => Some(Resource::Encryption),
+        SettingScope::Ownership => Some(Resource::Ownership),
+        SettingScope::Rooms => Some(Resource::Rooms),
+        SettingScope::Teams => Some(Resource::Teams),
     }
 }
 
@@ -40,11 +55,13 @@ impl AsApp {
                 (&it.app_data, it.locked)
             }
             Command::Edit(it) => (&it.app_data, it.locked),
-            Command::Create(it) => return it.settings.iter().try_for_each(|it| self.allow_settings(it)),
+            Command::Create(it) => {
+                return it.settings.iter().try_for_each(|it| self.allow_settings(it, |setting| setting.scope));
+            }
             Command::Update(it) => {
-                let allow =
-                    if it.conversation_id.is_direct() { Self::allow_direct_settings } else { Self::allow_settings };
-                return it.change.settings.iter().try_for_each(|it| allow(self, it));
+                let is_direct = it.conversation_id.is_direct();
+                let scope = |setting: &Setting| if is_direct { setting.direct_scope } else { setting.scope };
+                return it.change.settings.iter().try_for_each(|it| self.allow_settings(it, scope));
             }
             _ => return Ok(()),
         };
@@ -52,37 +69,18 @@ impl AsApp {
         self.allow(Resource::Ownership, &[("locked", locked)])
     }
 
-    pub fn allow_direct_settings(&self, change: &SettingsChange) -> Result<(), Problem> {
-        self.allow(Resource::AppData, &[("picture_url", change.picture_url.is_some())])?;
-        self.allow_settings(change)
-    }
-
-    fn allow_settings(&self, change: &SettingsChange) -> Result<(), Problem> {
-        let app_data = [
-            ("app_data", change.app_data.is_some()),
-            ("title", change.title.is_some()),
-            ("locked", change.locked.is_some()),
-            ("hidden_until_message", change.hidden_until_message.is_some()),
-        ];
-        let encryption = [
-            ("encryption", change.encryption.is_some()),
-            ("encryption_on", change.encryption_on.is_some()),
-            ("encrypted", change.encrypted == Some(true) && !self.has(Resource::AppData, Write)),
-        ];
-        self.allow(Resource::AppData, &app_data)?;
-        self.allow(Resource::Encryption, &encryption)?;
-        let ownership = [("app_owned", change.app_owned.is_some()), ("belongs_to", change.belongs_to.is_some())];
-        self.allow(Resource::Ownership, &ownership)?;
-        let rooms = [
-            ("audience", change.audience.is_some()),
-            ("audience_may", change.audience_may.is_some()),
-            ("audience_rate", change.audience_rate.is_some()),
-            ("visitors", change.visitors.is_some()),
-            ("writers_follow", change.writers_follow.is_some()),
-            ("mentioned_follow", change.mentioned_follow.is_some()),
-        ];
-        self.allow(Resource::Rooms, &rooms)?;
-        self.allow(Resource::Teams, &[("team", change.team.is_some())])?;
+    pub fn allow_settings(
+        &self,
+        change: &SettingsChange,
+        scope_of: impl Fn(&Setting) -> SettingScope,
+    ) -> Result<(), Problem> {
+        // Keys from before the scope `encryption` set `encrypted` with `app-data`.
+        let may_set_encrypted = change.encrypted != Some(true) || self.has(Resource::AppData, Write);
+        for setting in change.settings().filter(|it| it.name() != "encrypted" || !may_set_encrypted) {
+            if let Some(resource) = resource_of(scope_of(setting)) {
+                self.allow(resource, &[(setting.name(), true)])?;
+            }
+        }
         Ok(self.moderation().pictures().check(change.picture_url.as_ref())?)
     }
 

@@ -2,9 +2,10 @@
 
 use tertulia_wire::{
     EventKind, GroupBody, Open, Role,
-    client::{ConversationChange, Invitation, Pin, SettingsChange, TimerStart},
+    client::{ConversationChange, ConversationSettings, Invitation, Pin, SettingsChange, TimerStart},
     cluster::{Append, Authority, OPENED, Refusal},
     limits::{INVITATIONS_MAX, PINS_MAX},
+    setting_access::Setter,
 };
 
 use super::{
@@ -86,17 +87,20 @@ pub(super) fn without_settings(conversation: &mut Conversation, what: &str) -> G
     GroupBody { settings: conversation.settings.clone(), changed: vec![what.to_owned()], ..GroupBody::default() }
 }
 
+/// Refuses a setting that the sender's kind, a user or the back end, cannot set in this kind of conversation.
 fn allow_settings(conversation: &Conversation, append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
-    if append.authority == Authority::Member && change.needs_back_end() {
-        return Err(Refusal::NotAllowed(
-            "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
-             `hidden_until_message`, `encryption`, `app_owned`, `team`, `belongs_to` and a room's settings, \
-             and `encrypted` after a group's creation"
-                .into(),
-        ));
-    }
-    if !append.conversation.is_direct() && change.title.as_ref().is_some_and(|title| !title.is_empty()) {
-        return Err(Refusal::Invalid("`title` is for direct conversations; give a group a `name`".into()));
+    let (is_direct, is_user) = (append.conversation.is_direct(), append.authority == Authority::Member);
+    for setting in change.settings() {
+        let name = setting.name();
+        return Err(match if is_direct { setting.in_direct } else { setting.in_groups } {
+            Setter::Members | Setter::Admins => continue,
+            Setter::BackEnd if !is_user => continue,
+            Setter::BackEnd => Refusal::NotAllowed(format!("only the app's back end sets `{name}` here")),
+            Setter::Nobody if is_direct => Refusal::NotAllowed(format!("a direct conversation has no `{name}`")),
+            Setter::Nobody if is_user => Refusal::NotAllowed(format!("a group has no `{name}`")),
+            Setter::Nobody if !change.apply(&mut ConversationSettings::default()).contains(&name) => continue,
+            Setter::Nobody => Refusal::Invalid(format!("`{name}` is for direct conversations; a group has a `name`")),
+        });
     }
     if change.app_owned == Some(false) && conversation.is_app_owned() {
         return Err(Refusal::NotAllowed("`app_owned` cannot be turned off".into()));
@@ -105,24 +109,9 @@ fn allow_settings(conversation: &Conversation, append: &Append, change: &Setting
 }
 
 fn allow_in_direct(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
-    let ConversationChange { name, settings, invite, withdraw, pin: _, unpin: _ } = change;
-    let settings = settings.clone().unwrap_or_default();
-    let mut others =
-        SettingsChange { custom: None, disappear_after_s: None, disappear_from: None, encryption_on: None, ..settings };
-    // Only the app may set these in a direct conversation. With retention, one user could delete the other's messages.
-    if append.authority == Authority::App {
-        (others.retention_days, others.retention_messages) = (None, None);
-        (others.r#type, others.closed, others.closed_reason) = (None, None, None);
-        (others.title, others.picture_url, others.app_data) = (None, None, None);
-        (others.locked, others.hidden_until_message, others.belongs_to) = (None, None, None);
-        (others.encrypted, others.encryption, others.team) = (None, None, None);
-        (others.reactions, others.reaction_list) = (None, None);
-    }
-    if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
-        return Err(Refusal::NotAllowed(
-            "a direct conversation supports only pins, a timer, `custom`, `encryption_on` and the app's own settings"
-                .into(),
-        ));
+    let ConversationChange { name, invite, withdraw, settings: _, pin: _, unpin: _ } = change;
+    if name.is_some() || invite.is_some() || withdraw.is_some() {
+        return Err(Refusal::NotAllowed("a direct conversation has no name and no invitations".into()));
     }
     if append.authority == Authority::Member && conversation.is_blocked() {
         conversation.require_open()?;

@@ -53,7 +53,7 @@ pub async fn open_direct_as_app(
         error
     })?;
     if let Some(change) = opening.settings.get() {
-        app.allow_direct_settings(change)?;
+        app.allow_settings(change, |setting| setting.direct_scope)?;
     }
     let (ask, append) = (app.ask(), opening.into_append(rand::random()));
     let conversation_id = append.conversation;
