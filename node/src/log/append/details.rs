@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet};
 use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, UserId};
 
-use super::{import::Past, target::TargetMessage};
+use super::{import::Past, rules::target::TargetMessage};
 use crate::store::{ConversationKey, MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
 
 /// Something to read from the store.

@@ -21,13 +21,13 @@ use tokio_util::sync::CancellationToken;
 
 use self::look_up::{LookedUp, Ready, conversations_of};
 use super::{
-    Committed, Details, LaneInputs, LaneOutputs, Request,
+    Committed, Decision, Details, Due, LaneInputs, LaneOutputs, Moment, Request,
     backlog::{Backlog, Command},
     cursors::Cursors,
     draft::Draft,
     handle::{Control, Queued, RETRY_AFTER_MS},
     journal::{Intake, Journal, JournalSettings},
-    log::{Decision, Due, Log, Moment, appended},
+    log::{Log, appended},
     parked::Parked,
     settle::{RefusedCommand, Settler, answer_known},
     waiting_marks::WaitingMarks,

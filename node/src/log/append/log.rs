@@ -11,65 +11,28 @@ use std::collections::{BTreeMap, HashMap};
 
 use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Level, Slot};
-use tertulia_wire::cluster::{
-    Action, Answer, Append, Authority, DeliverLive, DeliverTyping, GroupSize, LEVEL, Refusal, Treatment,
-};
+use tertulia_wire::cluster::{Action, Answer, Append, GroupSize, LEVEL, Refusal};
 
 use self::acknowledgements::appended_whole;
 pub use self::acknowledgements::{answer_duplicate, appended};
 use super::{
     Request,
-    answers::OpenAnswers,
-    bans,
-    conversation::{Conversation, Existence, Kind, Recent},
-    deletion,
     details::Details,
-    direct,
     draft::Draft,
-    event, followers, group, hand_over,
-    hash::{bare_body, check, payload_hash},
-    live, rooms, standing,
-    streams::Streams,
-    teams, update,
+    hash::check,
+    rules::{
+        self,
+        answers::OpenAnswers,
+        context::{CommandContext, Decision, Due, Moment, OwnedSlot},
+        conversation::{Conversation, Existence, Kind, Recent},
+        deletion, followers, live, standing,
+        streams::Streams,
+    },
 };
 use crate::store::{AppendBatch, StoredConversation, TakenSlot};
 
 /// The capacity of each generation of a lane's conversation cache. Groups weigh more than one.
 const CONVERSATIONS: usize = 32 * 1024;
-
-/// The outcome of deciding a command.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Decision {
-    /// Nothing is to be written: it was committed before, or changes nothing.
-    Known(Answer),
-    /// Refused, unless the store shows that the command is a retry. A retry gets its original answer.
-    Refuse(Refusal),
-    /// Refused at once, for a reason that does not depend on the conversation's state.
-    Reject(Refusal),
-    /// Added to the batch, and answered after the commit.
-    Commit(Due),
-    /// It has to wait until the batch is committed, and be decided again.
-    Later,
-    /// A typing indicator to forward. Nothing is written.
-    Typing(DeliverTyping),
-    /// Nothing is to be written: a signal or a delta is passed on.
-    Deliver(Box<DeliverLive>),
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub enum Due {
-    /// The answer is built from the batch's event at this index.
-    Event(usize),
-    Answer(Answer),
-}
-
-/// A slot that this lane writes.
-struct OwnedSlot {
-    epoch: Epoch,
-    last_entry: EventId,
-    /// The newest entry that is known to be committed.
-    committed: EventId,
-}
 
 pub struct Log {
     slots: HashMap<Slot, OwnedSlot>,
@@ -82,43 +45,6 @@ pub struct Log {
     config: ConversationsConfig,
     streams: Streams,
     answers: OpenAnswers,
-}
-
-/// The current time and a random number generator, supplied by the driver.
-pub struct Moment<'a> {
-    pub now_ms: i64,
-    /// Returns random bits, of which the low 80 are used.
-    pub entropy: &'a mut dyn FnMut() -> u128,
-}
-
-/// One command, and everything that deciding it may look at or change.
-pub(super) struct CommandContext<'a, 'm> {
-    pub slot: Slot,
-    pub id: ConversationId,
-    pub conversation: &'a mut Conversation,
-    pub draft: &'a mut Draft,
-    pub details: &'a mut Details,
-    pub moment: &'a mut Moment<'m>,
-    /// The event's timestamp: the current time, unless it is imported.
-    pub at_ms: i64,
-    pub fanout_limit: u64,
-    pub config: ConversationsConfig,
-    pub level: Level,
-    owned: &'a mut OwnedSlot,
-}
-
-impl CommandContext<'_, '_> {
-    /// Makes the batch commit under this slot's epoch, even if it writes nothing.
-    pub fn touch(&mut self) {
-        self.draft.touch(self.slot, self.owned.epoch);
-    }
-
-    /// The next id of the slot's log.
-    pub fn next_id(&mut self) -> EventId {
-        self.touch();
-        self.owned.last_entry = next_id(self.owned.last_entry, self.moment);
-        self.owned.last_entry
-    }
 }
 
 impl Log {
@@ -290,7 +216,7 @@ impl Log {
             owned,
         };
         let decision = match request {
-            Request::Append(append) => match context.append(append) {
+            Request::Append(append) => match rules::decide(&mut context, append) {
                 // The caller repeats the command, so the store need not be asked whether this is a retry.
                 Err(refusal @ Refusal::NeedsPeople) => Ok(Decision::Reject(refusal)),
                 other => other,
@@ -374,59 +300,6 @@ impl Log {
     }
 }
 
-impl CommandContext<'_, '_> {
-    fn append(&mut self, append: &Append) -> Result<Decision, Refusal> {
-        let payload_hash = payload_hash(append);
-        if let Some(recent) = self.conversation.recent(append.sender, &append.temp_id) {
-            // A retry may have other hints than were stored. After a refusal it is answered from the store.
-            return if recent.payload_hash == payload_hash && bare_body(append).is_none() {
-                Ok(Decision::Known(Answer::Append(recent.appended.clone())))
-            } else {
-                Err(Refusal::Conflict)
-            };
-        }
-        direct::allow_start(self.config, self.conversation, append)?;
-        teams::guard(self, append)?;
-        let may_create = self.conversation.existence == Existence::Provisional && self.conversation.last_seq.get() == 0;
-        match &append.action {
-            // The conversation exists. That is a conflict, unless the store shows that this command is a retry.
-            Action::Create { .. } if !may_create => return Err(Refusal::Conflict),
-            Action::Create { .. } | Action::OpenDirect(_) => {}
-            // Do not reveal a conversation that exists only because of a block.
-            _ if self.id.is_direct() && self.conversation.last_seq.get() == 0 && append.direct_peer.is_none() => {
-                return Err(Refusal::NotFound);
-            }
-            Action::Join { code } if self.conversation.admits(append, code.as_deref(), self.moment.now_ms) => {}
-            _ if append.authority == Authority::App => {}
-            _ if self.conversation.is_from_viewer(append) => rooms::admit(self, append)?,
-            _ if self.conversation.member(append.sender).is_none() => return Err(Refusal::NotFound),
-            _ => {}
-        }
-        if append.authority == Authority::Member && self.conversation.is_closed() {
-            return Err(Refusal::NotAllowed("the conversation is closed".into()));
-        }
-        match &append.action {
-            // Messages and edits are withheld only after all permission checks, because a moderator may release them
-            // later.
-            action
-                if append.is(Treatment::Withheld)
-                    && !matches!(action, Action::Message { .. } | Action::Edit { .. }) =>
-            {
-                Err(Refusal::Withheld)
-            }
-            Action::OpenDirect(it) => direct::decide(self, append, it, payload_hash),
-            Action::DeleteConversation => deletion::decide(self, append, payload_hash),
-            // Drop the membership instead of transferring it, so that an account merge cannot evade a ban.
-            Action::HandOver(it) if bans::is_banned(self, append, it.into) => group::decide(self, append, payload_hash),
-            Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
-            Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
-            Action::Unban { .. } => group::decide(self, append, payload_hash),
-            action if action.kind().is_of_groups() => group::decide(self, append, payload_hash),
-            _ => event::decide(self, append, payload_hash),
-        }
-    }
-}
-
 /// The kind of conversation that the request creates if none exists. `None` if it cannot create one.
 fn provisional(request: &Request) -> Result<Option<Kind>, Refusal> {
     match request {
@@ -452,11 +325,4 @@ fn absent(request: &Request) -> Result<Decision, Refusal> {
         Request::Typing(_) => Ok(Decision::Known(Answer::Typing)),
         _ => Err(Refusal::NotFound),
     }
-}
-
-/// A ULID for the current time, or `last + 1` if that is greater, so that a slot's ids always increase.
-fn next_id(last: EventId, moment: &mut Moment<'_>) -> EventId {
-    const ENTROPY: u128 = (1 << 80) - 1;
-    let now = u128::from(moment.now_ms.max(0).unsigned_abs()) << 80 | ((moment.entropy)() & ENTROPY);
-    EventId::from_u128(now.max(last.to_u128() + 1))
 }

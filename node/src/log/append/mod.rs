@@ -2,52 +2,28 @@
 //! is log order.
 //!
 //! Commands wait in a [`backlog`], and are [`parked`] while what they need is looked up ([`found`]).
-//! [`log`] (pure) decides each from its cache and from those [`details`], and
+//! [`log`] (pure) decides each by the [`rules`], from its cache and from those [`details`], and
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks in the lane's
 //! [`journal`].
 
-mod answers;
-mod app_data;
 mod backlog;
-mod bans;
-mod commit;
-mod conversation;
 mod cursors;
-mod deletion;
 mod details;
-mod direct;
 mod draft;
 mod driver;
-mod encryption;
-mod event;
-mod expiry;
 mod fair_queue;
-mod followers;
 mod found;
-mod group;
-mod hand_over;
 mod handle;
 mod hash;
 mod import;
 mod journal;
-mod live;
 mod log;
 mod parked;
-mod past;
-mod reactions;
-mod responses;
-mod rights;
-mod rooms;
+mod rules;
 mod settle;
-mod slow_mode;
-mod standing;
-mod streams;
-mod target;
-mod teams;
 #[cfg(test)]
 mod tests;
-mod update;
 mod waiting_marks;
 
 use tertulia_shard_map::{Epoch, EventId, Slot};
@@ -60,9 +36,12 @@ pub use driver::{LaneSettings, run};
 pub use handle::{LaneHandle, LaneInputs, Request};
 pub use hash::{check, payload_hash};
 pub use journal::{Journal, JournalSettings};
-pub use log::{Decision, Due, Log, Moment, answer_duplicate, appended};
-pub use reactions::in_name_of_its_user;
-pub use rights::APP;
+pub use log::{Log, answer_duplicate, appended};
+pub use rules::{
+    context::{Decision, Due, Moment},
+    reactions::in_name_of_its_user,
+    rights::APP,
+};
 
 use crate::{
     cluster::losses::Losses,

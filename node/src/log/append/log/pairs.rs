@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, Generations, Slot};
 use super::Log;
 use crate::log::append::{
     APP,
-    conversation::{Conversation, Kind},
+    rules::conversation::{Conversation, Kind},
 };
 
 impl Conversation {

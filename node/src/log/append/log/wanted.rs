@@ -11,11 +11,9 @@ use tertulia_wire::{
 use super::Log;
 use crate::{
     log::append::{
-        Request, answers, bans,
-        conversation::Conversation,
+        Request,
         details::{Details, Lookup},
-        reactions,
-        rights::Right,
+        rules::{answers, bans, conversation::Conversation, reactions, rights::Act},
     },
     store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey},
 };
@@ -163,7 +161,7 @@ impl Wanted<'_> {
         }
         if append.mentions_all()
             && append.action.kind() == EventKind::Message
-            && conversation.allow(append, Right::MentionAll).is_ok()
+            && conversation.allows(append, Act::MentionAll)
         {
             self.add(Lookup::Everybody(self.key));
         }

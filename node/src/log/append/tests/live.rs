@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::*;
-use crate::log::append::streams::Streams;
+use crate::log::append::rules::streams::Streams;
 
 fn group(others: &[UserId]) -> Lane {
     let mut lane = Lane::new();

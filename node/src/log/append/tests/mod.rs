@@ -22,10 +22,9 @@ use tertulia_wire::{
 };
 
 use super::{
-    Request,
+    Decision, Due, Log, Moment, Request,
     details::{Details, Lookup},
     draft::Draft,
-    log::{Decision, Due, Log, Moment},
 };
 use crate::store::{
     StoredConversation, StoredPosition, StoredTarget, TakenSlot, TargetKey, WrittenKind, entry::LogEntry,

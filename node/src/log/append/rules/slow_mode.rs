@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 
 use tertulia_shard_map::UserId;
-use tertulia_wire::Role;
+use tertulia_wire::cluster::{Authority, Refusal};
 
-use super::conversation::Conversation;
+use super::{conversation::Conversation, rights::Act};
 
 /// The last send time of each user who wrote within `wait_ms`. Loaded from the log when first needed, so slow mode
 /// survives a take-over.
@@ -16,14 +16,15 @@ pub struct LastMessages {
 
 impl Conversation {
     /// `None` if slow mode is off, or does not apply to this user.
-    fn wait_ms(&self, user: UserId) -> Option<i64> {
+    pub fn slow_mode_ms(&self, user: UserId, authority: Authority) -> Option<i64> {
         let seconds = Some(self.settings.get()?.slow_mode_s).filter(|seconds| *seconds > 0)?;
-        self.member(user).map_or(self.is_room(), |it| it.role == Role::Member).then_some(i64::from(seconds) * 1000)
+        let skips = self.permit(self.relation(user, authority), Act::SkipSlowMode);
+        matches!(skips, Err(Refusal::NotAllowed(_))).then_some(i64::from(seconds) * 1000)
     }
 
     /// How long the user must still wait. `None` until [`learn_last_messages`](Self::learn_last_messages) has been called.
     pub fn slow_mode_left_ms(&self, user: UserId, now_ms: i64) -> Option<u64> {
-        let Some(wait_ms) = self.wait_ms(user) else { return Some(0) };
+        let Some(wait_ms) = self.slow_mode_ms(user, Authority::Member) else { return Some(0) };
         let known = self.last_messages.as_ref().filter(|known| known.wait_ms >= wait_ms)?;
         let left_ms = known.sent_at_ms.get(&user).map_or(0, |sent_at_ms| sent_at_ms + wait_ms - now_ms);
         Some(left_ms.clamp(0, wait_ms).unsigned_abs())
@@ -34,7 +35,7 @@ impl Conversation {
         self.last_messages = Some(Box::new(LastMessages { wait_ms, sent_at_ms }));
     }
 
-    pub(super) fn note_message(&mut self, sender: UserId, now_ms: i64) {
+    pub fn note_message(&mut self, sender: UserId, now_ms: i64) {
         let Some(LastMessages { wait_ms, sent_at_ms }) = self.last_messages.as_deref_mut() else { return };
         if sent_at_ms.len() == sent_at_ms.capacity() {
             sent_at_ms.retain(|_, at_ms| *at_ms + *wait_ms > now_ms);

@@ -18,9 +18,9 @@ use tertulia_wire::{
 
 use super::{
     commit::{Audience, by_server, commit},
+    context::{CommandContext, Decision, Due},
     conversation::{Conversation, Kind, Member},
     group,
-    log::{CommandContext, Decision, Due},
     rights::APP,
     update,
 };
@@ -30,14 +30,14 @@ use crate::store::{
 };
 
 /// All followers of a room, and its newest event, at which a new one's inbox row starts.
-pub(super) struct Followers {
+pub struct Followers {
     pub all: BTreeMap<UserId, Follower>,
     last_event_id: EventId,
     last_at_ms: i64,
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Follower {
+pub struct Follower {
     pub row: Member,
     until_ms: i64,
 }
@@ -50,15 +50,15 @@ impl From<StoredFollowers> for Followers {
 }
 
 impl Conversation {
-    pub(super) fn follower(&self, user: UserId) -> Option<&Follower> {
+    pub fn follower(&self, user: UserId) -> Option<&Follower> {
         self.followers.as_ref()?.all.get(&user)
     }
 
-    pub(super) fn follower_count(&self) -> usize {
+    pub fn follower_count(&self) -> usize {
         self.followers.as_ref().map_or(0, |it| it.all.len())
     }
 
-    pub(super) fn reader_count(&self) -> u64 {
+    pub fn reader_count(&self) -> u64 {
         self.member_count + self.follower_count() as u64
     }
 
@@ -75,7 +75,7 @@ impl Conversation {
     }
 }
 
-pub(super) fn decide(context: &mut CommandContext<'_, '_>, change: &FollowChange) -> Result<Decision, Refusal> {
+pub fn decide(context: &mut CommandContext<'_, '_>, change: &FollowChange) -> Result<Decision, Refusal> {
     if !context.conversation.is_room() {
         return Err(Refusal::NotFound);
     }
@@ -121,11 +121,7 @@ pub(super) fn decide(context: &mut CommandContext<'_, '_>, change: &FollowChange
 }
 
 /// Makes followers by `writers_follow` and `mentioned_follow`. Call it after the message has passed all other checks.
-pub(super) fn before_message(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    notifies: bool,
-) -> Result<(), Refusal> {
+pub fn before_message(context: &mut CommandContext<'_, '_>, append: &Append, notifies: bool) -> Result<(), Refusal> {
     let Some(settings) = context.conversation.settings.get().filter(|it| it.is_room() && !append.is_imported()) else {
         return Ok(());
     };
@@ -149,7 +145,7 @@ pub(super) fn before_message(
 }
 
 /// Notes a room's newest event. Returns its recipients: these members, and the followers whom it concerns.
-pub(super) fn add_event(
+pub fn add_event(
     room: &mut Conversation,
     record: &EventRecord,
     audience: Audience,
@@ -180,7 +176,7 @@ pub(super) fn add_event(
 }
 
 /// Followers' teams are not known here, so a narrower audience keeps only those who follow by a grant.
-pub(super) fn change_audience(context: &mut CommandContext<'_, '_>, before: RoomAudience, after: RoomAudience) {
+pub fn change_audience(context: &mut CommandContext<'_, '_>, before: RoomAudience, after: RoomAudience) {
     if after < before {
         stop_all(context, |until_ms| until_ms == WITHOUT_GRANT || after == RoomAudience::Nobody);
     } else if after == RoomAudience::Users && before != after {
@@ -191,7 +187,7 @@ pub(super) fn change_audience(context: &mut CommandContext<'_, '_>, before: Room
     }
 }
 
-pub(super) fn end_expired(context: &mut CommandContext<'_, '_>) {
+pub fn end_expired(context: &mut CommandContext<'_, '_>) {
     let now_ms = context.moment.now_ms;
     stop_all(context, |until_ms| until_ms <= now_ms);
 }
@@ -227,7 +223,7 @@ fn start(context: &mut CommandContext<'_, '_>, user: UserId, until_ms: i64) {
     }
 }
 
-pub(super) fn stop(context: &mut CommandContext<'_, '_>, user: UserId) {
+pub fn stop(context: &mut CommandContext<'_, '_>, user: UserId) {
     if let Some(&follower) = context.conversation.follower(user) {
         write(context, user, follower, Some(context.conversation.last_seq));
         notify_mailbox(context, user);

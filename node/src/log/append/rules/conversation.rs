@@ -46,10 +46,10 @@ pub struct Conversation {
     /// decision.
     pub pair_is_blocked: bool,
     pub settings: Open<ConversationSettings>,
-    pub(super) last_messages: Option<Box<LastMessages>>,
-    pub(super) audience_pace: AudiencePace,
+    pub last_messages: Option<Box<LastMessages>>,
+    pub audience_pace: AudiencePace,
     /// Set for a room.
-    pub(super) followers: Option<Box<Followers>>,
+    pub followers: Option<Box<Followers>>,
     /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -255,7 +255,7 @@ impl Conversation {
         self.member(user).or_else(|| Some(&self.follower(user)?.row))
     }
 
-    pub(super) fn reader_mut(&mut self, user: UserId) -> Option<&mut Member> {
+    pub fn reader_mut(&mut self, user: UserId) -> Option<&mut Member> {
         let member = self.members.get_mut(&user).and_then(Option::as_mut);
         member.or_else(|| Some(&mut self.followers.as_mut()?.all.get_mut(&user)?.row))
     }

@@ -5,19 +5,14 @@ use tertulia_wire::cluster::{Action, Append, Authority, OpenDirect, Refusal};
 
 use super::{
     commit::begin,
+    context::{CommandContext, Decision},
     conversation::Conversation,
-    deletion,
-    log::{CommandContext, Decision},
-    teams, update,
+    deletion, teams, update,
 };
 
 /// Checks that users may start this kind of conversation. The refusal does not reveal whether the other user exists,
 /// blocks the sender, or had a conversation with the sender before.
-pub(super) fn allow_start(
-    config: ConversationsConfig,
-    conversation: &Conversation,
-    append: &Append,
-) -> Result<(), Refusal> {
+pub fn allow_start(config: ConversationsConfig, conversation: &Conversation, append: &Append) -> Result<(), Refusal> {
     let what = match (&append.action, append.direct_peer) {
         _ if append.authority == Authority::App || has_begun(conversation) => return Ok(()),
         (Action::Create { .. }, _) if !config.users_create_groups => "create a group",
@@ -28,7 +23,7 @@ pub(super) fn allow_start(
 }
 
 /// An update of the settings, which also [opens](open) the conversation.
-pub(super) fn decide(
+pub fn decide(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
     it: &OpenDirect,
@@ -43,7 +38,7 @@ pub(super) fn decide(
 
 /// Opens the conversation if the command asks for it, and returns whether it did. The caller must not refuse the
 /// command afterwards.
-pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
+pub fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
     if has_begun(context.conversation) {
         return false;
@@ -55,6 +50,6 @@ pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> boo
     true
 }
 
-pub(super) fn has_begun(conversation: &Conversation) -> bool {
+pub fn has_begun(conversation: &Conversation) -> bool {
     conversation.last_seq.get() > 0 && !conversation.is_deleted()
 }

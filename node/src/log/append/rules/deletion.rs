@@ -13,14 +13,15 @@ use tertulia_wire::{
 };
 
 use super::{
-    Request,
     commit::{Audience, by_server, commit},
+    context::{CommandContext, Decision},
     conversation::{Conversation, Kind, Member},
-    group,
-    log::{CommandContext, Decision},
-    past,
+    group, past,
 };
-use crate::store::{PastChange, WrittenExpiry};
+use crate::{
+    log::append::Request,
+    store::{PastChange, WrittenExpiry},
+};
 
 impl Conversation {
     /// Whether its newest event is its deletion.
@@ -30,7 +31,7 @@ impl Conversation {
 }
 
 /// The decision on a request to a deleted conversation. `None` if the usual rules apply.
-pub(super) fn guard(request: &Request) -> Option<Decision> {
+pub fn guard(request: &Request) -> Option<Decision> {
     let refusal = match request {
         Request::Block(_) => return None,
         Request::Typing(_) => return Some(Decision::Known(Answer::Typing)),
@@ -51,14 +52,7 @@ fn was_deferred(append: &Append) -> bool {
     append.authority == Authority::Member && append.terms.get().is_some_and(|terms| terms.on_behalf)
 }
 
-pub(super) fn decide(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    payload_hash: i64,
-) -> Result<Decision, Refusal> {
-    if append.authority != Authority::App {
-        return Err(Refusal::NotAllowed("only the app can delete a conversation".into()));
-    }
+pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
     let (slot, id, seq) = (context.slot, context.id, context.conversation.last_seq.next());
     let stored = context.details.of(id).members_ever.as_ref().ok_or(Refusal::Internal)?;
     let drafted = context.draft.batch.members.iter().filter(|it| it.conversation == id).map(|it| it.user);
@@ -97,7 +91,7 @@ pub(super) fn decide(
 
 /// If the direct conversation is deleted, adds an event from the app by which both users rejoin it. Call this only
 /// after the command has passed all checks.
-pub(super) fn reopen(context: &mut CommandContext<'_, '_>, opener: UserId) {
+pub fn reopen(context: &mut CommandContext<'_, '_>, opener: UserId) {
     if !context.conversation.is_deleted() {
         return;
     }

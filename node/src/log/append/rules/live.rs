@@ -2,7 +2,6 @@
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    Role,
     client::{Signal, StreamDelta},
     cluster::{
         Answer, AnswerWrite, Authority, DeliverLive, LiveAction, LiveCall, LivePush, Refusal, StreamPart, WriterState,
@@ -11,21 +10,21 @@ use tertulia_wire::{
 
 use super::{
     answers::{OpenAnswers, Progress},
+    context::{CommandContext, Decision},
     conversation::Conversation,
-    log::{CommandContext, Decision},
-    rights::Right,
+    rights::Act,
     streams::{Stream, Streams},
 };
 
-pub(super) fn decide(
+pub fn decide(
     context: &CommandContext<'_, '_>,
     streams: &mut Streams,
     answers: &mut OpenAnswers,
     call: &LiveCall,
 ) -> Result<Decision, Refusal> {
     let (conversation, now_ms) = (&*context.conversation, context.moment.now_ms);
-    let is_outsider = call.authority == Authority::Member && conversation.member(call.user).is_none();
-    if is_outsider || conversation.last_seq.get() == 0 {
+    conversation.permit(conversation.relation(call.user, call.authority), Act::ListStreams)?;
+    if conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
     }
     match &call.action {
@@ -85,9 +84,7 @@ fn write_answer(
     call: &LiveCall,
     write: &AnswerWrite,
 ) -> Result<Decision, Refusal> {
-    if call.authority != Authority::App {
-        return Err(Refusal::NotAllowed("only the app's back end writes answers".into()));
-    }
+    context.conversation.permit(context.conversation.relation(call.user, call.authority), Act::WriteAnswer)?;
     if context.details.get(context.id).is_some_and(|it| it.stored_answers.contains(&(call.user, write.temp_id()))) {
         return Ok(Decision::Known(Answer::Writer(WriterState::Taken)));
     }
@@ -126,33 +123,22 @@ fn append(
     }
     let (stream, delta) = streams.append(context.slot, call, part, context.moment.now_ms)?;
     let room = room(context, call);
-    stream.is_private |= call.is_private || conversation.is_large() && room.is_none() || is_slowed(conversation, call);
+    // A stream that stays open would bypass slow mode.
+    let is_slowed = conversation.slow_mode_ms(call.user, call.authority).is_some();
+    stream.is_private |= call.is_private || conversation.is_large() && room.is_none() || is_slowed;
     Ok(deliver(call, push_of(delta), readers(conversation, stream), room.filter(|_| !stream.is_private)))
 }
 
-/// Applies the same permission checks as for a message from this sender.
 fn allow_writing(conversation: &Conversation, sender: UserId, authority: Authority) -> Result<(), Refusal> {
     conversation.require_open()?;
-    if authority == Authority::App {
-        return Ok(());
-    }
-    let role = conversation.member(sender).ok_or(Refusal::NotFound)?.role;
-    if conversation.is_closed() {
+    let is_user = authority == Authority::Member;
+    if is_user && conversation.is_closed() {
         Err(Refusal::NotAllowed("the conversation is closed".into()))
-    } else if conversation.is_blocked() {
+    } else if is_user && conversation.is_blocked() {
         Err(Refusal::Blocked)
-    } else if role < conversation.lowest_role(Right::Write) {
-        Err(Refusal::NotAllowed("your role may not write in this group".into()))
     } else {
-        Ok(())
+        conversation.permit(conversation.relation(sender, authority), Act::Signal)
     }
-}
-
-/// Whether slow mode applies to the sender, who could bypass it by keeping a stream open.
-fn is_slowed(conversation: &Conversation, call: &LiveCall) -> bool {
-    call.authority == Authority::Member
-        && conversation.settings.get().is_some_and(|settings| settings.slow_mode_s > 0)
-        && conversation.member(call.user).is_some_and(|member| member.role == Role::Member)
 }
 
 /// Only the back end reaches a room's viewers.

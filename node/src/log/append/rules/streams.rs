@@ -17,14 +17,14 @@ const STREAM_BYTES: usize = 512;
 const SWEEP_EVERY_MS: u64 = 1000;
 
 #[derive(Default)]
-pub(super) struct Streams {
+pub struct Streams {
     open: BTreeMap<ConversationId, Vec<Stream>>,
     /// Includes streams that have ended since the last sweep.
     bytes: usize,
     swept_at_ms: i64,
 }
 
-pub(super) struct Stream {
+pub struct Stream {
     pub sender: UserId,
     pub authority: Authority,
     /// Only the sender sees the stream. Never reset, because that would reveal the earlier text.
@@ -141,13 +141,7 @@ impl Streams {
 
 /// The end of `sent`, which begins at the code point `offset`, that `held` lacks. A retry, or a late copy of one, adds
 /// nothing.
-pub(super) fn new_text<'a>(
-    field: &str,
-    held: &str,
-    offset: u32,
-    sent: &'a str,
-    bytes_max: usize,
-) -> Result<&'a str, Refusal> {
+pub fn new_text<'a>(field: &str, held: &str, offset: u32, sent: &'a str, bytes_max: usize) -> Result<&'a str, Refusal> {
     let mut known = held.chars();
     if offset > 0 {
         known.nth(offset as usize - 1).ok_or(Refusal::StreamGap)?;

@@ -14,7 +14,7 @@ use tertulia_wire::{
     limits::{CONTENT_BYTES, PARTS_BYTES, STREAM_EXPIRES_MS, STREAMS_MAX},
 };
 
-use super::{APP, log::CommandContext, streams::new_text};
+use super::{context::CommandContext, rights::APP, streams::new_text};
 
 /// A lane takes no claim above this many open answers, which hold up to 48 KiB each.
 const LANE_ANSWERS_MAX: usize = 2048;
@@ -27,13 +27,13 @@ const KEEP_ALIVE_MS: u64 = 2000;
 const SILENCE_MS_MAX: u64 = 4 * STREAM_EXPIRES_MS;
 
 /// The question that a new message answers, if it is an agent's answer.
-pub(super) fn question(append: &Append) -> Option<EventId> {
+pub fn question(append: &Append) -> Option<EventId> {
     let (Action::Message { body }, Authority::App) = (&append.action, append.authority) else { return None };
     decode_message(body).ok().filter(|it| it.answer.is_some())?.reply_to
 }
 
 /// An answer takes its question's timer, so it is refused once the question's row, which has that timer, is gone.
-pub(super) fn require_question(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+pub fn require_question(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
     let Some(id) = question(append).filter(|_| !append.is_imported()) else { return Ok(()) };
     match context.details.target(context.id, id) {
         // A reply stands in for the removed first message of a thread, but without its timer.
@@ -43,7 +43,7 @@ pub(super) fn require_question(context: &mut CommandContext<'_, '_>, append: &Ap
 }
 
 #[derive(Default)]
-pub(super) struct OpenAnswers {
+pub struct OpenAnswers {
     open: BTreeMap<ConversationId, Vec<OpenAnswer>>,
     take_overs: HashMap<Slot, TakeOver>,
     ticked_at_ms: i64,
@@ -68,7 +68,7 @@ struct OpenAnswer {
 
 /// The result of a write.
 #[derive(Debug, PartialEq)]
-pub(super) enum Progress {
+pub enum Progress {
     /// The writer goes on, and readers get this.
     Delta(StreamDelta),
     /// Readers get nothing.

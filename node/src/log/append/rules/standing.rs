@@ -4,22 +4,23 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{Seq, SessionId};
 use tertulia_wire::cluster::{
-    Answer, Append, Block, BlockChange, DeliverEntry, DeliverStanding, DeliverTyping, Mark, Marked, Recipient, Refusal,
-    Standing, Typing,
+    Answer, Append, Authority, Block, BlockChange, DeliverEntry, DeliverStanding, DeliverTyping, Mark, Marked,
+    Recipient, Refusal, Standing, Typing,
 };
 
 use super::{
     commit::begin,
+    context::{CommandContext, Decision, Due},
     conversation::Kind,
     expiry::{self, Cause},
-    log::{CommandContext, Decision, Due},
     past,
-    rights::APP,
+    rights::Act,
 };
 use crate::store::entry::{LogEntry, Reach, staying};
 
-pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
+pub fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
     let conversation = &mut *context.conversation;
+    conversation.permit(conversation.relation(mark.user, Authority::Member), Act::Mark)?;
     let old = conversation.reader(mark.user).ok_or(Refusal::NotFound)?.standing;
     // Do not reveal a conversation that exists only because of a block.
     if conversation.last_seq.get() == 0 {
@@ -63,7 +64,7 @@ pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<
 
 /// Whether the append's event must leave messages unread, because they come after what its sender has seen. If so, the
 /// sender's read mark moves only to that position. Call it before the event is added.
-pub(super) fn keep_unread(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
+pub fn keep_unread(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let conversation = &*context.conversation;
     let Some((seen, member)) = append.seen_seq().zip(conversation.reader(append.sender)) else {
         return append.terms.get().is_some_and(|terms| terms.imported_keeps_unread);
@@ -82,7 +83,7 @@ pub(super) fn keep_unread(context: &mut CommandContext<'_, '_>, append: &Append)
     true
 }
 
-pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Result<Decision, Refusal> {
+pub fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Result<Decision, Refusal> {
     let is_pair = matches!(context.conversation.kind, Kind::Direct(pair)
         if pair.contains(block.user) && pair.contains(block.peer) && block.user != block.peer);
     if !is_pair {
@@ -115,7 +116,7 @@ pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Resu
 }
 
 /// Adds a member's new standing to the batch and to the cache.
-pub(super) fn stamp(
+pub fn stamp(
     context: &mut CommandContext<'_, '_>,
     standing: Standing,
     recipients: Arc<[Recipient]>,
@@ -136,13 +137,13 @@ pub(super) fn stamp(
 }
 
 /// Forwards a typing indicator to the other members, unless the conversation is blocked, closed or large.
-pub(super) fn typing(context: &mut CommandContext<'_, '_>, typing: &Typing) -> Decision {
+pub fn typing(context: &mut CommandContext<'_, '_>, typing: &Typing) -> Decision {
     let conversation = &mut *context.conversation;
     let is_forwarded = conversation.last_seq.get() > 0
         && !conversation.is_large()
         && !conversation.is_blocked()
         && !conversation.is_closed()
-        && (typing.user == APP || conversation.member(typing.user).is_some());
+        && conversation.permit(conversation.relation_by_id(typing.user), Act::Type).is_ok();
     if !is_forwarded {
         return Decision::Known(Answer::Typing);
     }

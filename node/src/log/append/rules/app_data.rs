@@ -8,12 +8,12 @@ use tertulia_wire::{
     decode_message, encode_message,
 };
 
-pub(super) fn is_locked(append: &Append, body: &[u8]) -> bool {
+pub fn is_locked(append: &Append, body: &[u8]) -> bool {
     append.authority == Authority::App && decode_message(body).is_ok_and(|it| it.locked)
 }
 
 /// Refuses a user's edit or deletion of a message that the back end has locked.
-pub(super) fn require_unlocked(current: &[u8], append: &Append) -> Result<(), Refusal> {
+pub fn require_unlocked(current: &[u8], append: &Append) -> Result<(), Refusal> {
     if append.authority == Authority::Member && decode_message(current).is_ok_and(|it| it.locked) {
         return Err(Refusal::NotAllowed("the app has locked the message".into()));
     }
@@ -21,7 +21,7 @@ pub(super) fn require_unlocked(current: &[u8], append: &Append) -> Result<(), Re
 }
 
 /// The body to store for an edit. It keeps the message's lock, and its `app_data` unless the edit sets its own.
-pub(super) fn edited(current: &[u8], append: &Append, edit: &Bytes) -> Result<Bytes, Refusal> {
+pub fn edited(current: &[u8], append: &Append, edit: &Bytes) -> Result<Bytes, Refusal> {
     require_unlocked(current, append)?;
     let current = decode_message(current).ok().filter(|it| it.locked || it.app_data.is_some());
     let Some((current, body)) = current.and_then(|it| Some((it, decode_message(edit).ok()?))) else {
@@ -37,7 +37,7 @@ pub(super) fn edited(current: &[u8], append: &Append, edit: &Bytes) -> Result<By
 }
 
 /// The body of an edit by the app that changes only `app_data` in a message of `sender`.
-pub(super) fn replaced(current: &[u8], sender: UserId, app_data: &Custom) -> Result<Bytes, Refusal> {
+pub fn replaced(current: &[u8], sender: UserId, app_data: &Custom) -> Result<Bytes, Refusal> {
     // The body is empty if the message expired after it was first looked up.
     let mut body = decode_message(current).map_err(|_| Refusal::NotFound)?;
     // Recipients would reject the ciphertext as forged if it were copied into another event.

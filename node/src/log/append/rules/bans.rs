@@ -6,16 +6,16 @@ use std::{collections::BTreeSet, slice};
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    EventKind, Role,
+    EventKind,
     cluster::{Action, Append, Authority, Person, Refusal},
     limits::BANS_MAX,
 };
 
 use super::{
     commit::{Audience, NewEvent},
+    context::CommandContext,
     followers,
     group::{self, NotApplied},
-    log::CommandContext,
     past,
     rights::APP,
     update,
@@ -23,12 +23,12 @@ use super::{
 use crate::store::PastChange;
 
 /// Decides for every way into a group. Valid only for the users that the command [`concerned`].
-pub(super) fn is_banned(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
+pub fn is_banned(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
     ids_of(append, user).any(|id| context.details.is_banned(context.id, id))
 }
 
 /// The ids whose bans the command depends on. A viewer's command comes with its sender's profile.
-pub(super) fn concerned(append: &Append) -> impl Iterator<Item = UserId> {
+pub fn concerned(append: &Append) -> impl Iterator<Item = UserId> {
     let named = match &append.action {
         Action::Add { users } | Action::Ban { users } | Action::Unban { users } => &users[..],
         Action::HandOver(it) => slice::from_ref(&it.into),
@@ -53,16 +53,11 @@ fn ids_of(append: &Append, user: UserId) -> impl Iterator<Item = UserId> {
 }
 
 /// These users, and the accounts that they were merged into.
-pub(super) fn with_heirs(append: &Append, users: &[UserId]) -> Vec<UserId> {
+pub fn with_heirs(append: &Append, users: &[UserId]) -> Vec<UserId> {
     users.iter().copied().chain(users.iter().filter_map(|user| Some(person(append, *user)?.id))).collect()
 }
 
-pub(super) fn ban(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    users: &[UserId],
-) -> Result<NewEvent, NotApplied> {
-    context.conversation.require(append, Role::Admin)?;
+pub fn ban(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, NotApplied> {
     let (everybody, is_locked) = (with_heirs(append, users), append.locks_ban());
     if users.contains(&APP) || append.authority == Authority::Member && everybody.contains(&append.sender) {
         return Err(Refusal::Invalid("you cannot ban yourself or the app".into()).into());
@@ -90,12 +85,7 @@ pub(super) fn ban(
     Ok(event)
 }
 
-pub(super) fn unban(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    users: &[UserId],
-) -> Result<NewEvent, Refusal> {
-    context.conversation.require(append, Role::Admin)?;
+pub fn unban(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
     let bans = &mut context.details.of(context.id).bans;
     let ids = users.iter().flat_map(|user| ids_of(append, *user));
     let lifted: BTreeSet<UserId> = ids.filter(|id| bans.contains_key(id)).collect();

@@ -13,17 +13,16 @@ use tertulia_wire::{
 use super::{
     bans,
     commit::{Audience, NewEvent, commit},
+    context::{CommandContext, Decision},
     conversation::{Kind, Member},
-    encryption,
-    log::{CommandContext, Decision},
-    past,
-    rights::{APP, Right},
+    encryption, past,
+    rights::{APP, Act},
     teams, update,
 };
 use crate::store::{MemberPast, MemberSeniority, WrittenMember};
 
 /// Why a change is not made now.
-pub(super) enum NotApplied {
+pub enum NotApplied {
     Refused(Refusal),
     /// The group's most senior members have to be looked up first.
     NeedsSeniority,
@@ -35,13 +34,13 @@ impl From<Refusal> for NotApplied {
     }
 }
 
-pub(super) fn decide(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    payload_hash: i64,
-) -> Result<Decision, Refusal> {
+pub fn only_in_groups() -> Refusal {
+    Refusal::NotAllowed("this command applies only to groups, not to direct conversations".into())
+}
+
+pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
     if matches!(context.conversation.kind, Kind::Direct(_)) {
-        return Err(Refusal::NotAllowed("this command applies only to groups, not to direct conversations".into()));
+        return Err(only_in_groups());
     }
     let new = match &append.action {
         Action::Create { name, users } => create(context, append, name, users).map_err(NotApplied::from),
@@ -104,7 +103,6 @@ fn create(
 
 fn rename(context: &mut CommandContext<'_, '_>, append: &Append, new_name: &str) -> Result<NewEvent, Refusal> {
     context.conversation.require_unlocked(append)?;
-    context.conversation.allow(append, Right::Change)?;
     let Kind::Group { name, .. } = &mut context.conversation.kind else { return Err(Refusal::Internal) };
     if name == new_name && !append.is_imported() {
         return Err(Refusal::NoChange("the group already has this name".into()));
@@ -115,7 +113,6 @@ fn rename(context: &mut CommandContext<'_, '_>, append: &Append, new_name: &str)
 }
 
 fn add(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
-    context.conversation.allow(append, Right::Add)?;
     let mut listed = HashSet::new();
     let mut members: Vec<GroupMember> = users
         .iter()
@@ -125,8 +122,7 @@ fn add(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) 
     if members.is_empty() {
         return Err(Refusal::NoChange("all of these users are already members".into()));
     }
-    // Only admins may know of bans.
-    let shows_bans = context.conversation.require(append, Role::Admin).is_ok();
+    let shows_bans = context.conversation.allows(append, Act::Ban);
     members.retain(|member| !bans::is_banned(context, append, member.user));
     if members.is_empty() && shows_bans {
         return Err(Refusal::NotAllowed("these users are banned from the group; lift their bans first".into()));
@@ -142,7 +138,7 @@ fn may_add(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> b
     is_willing(append, user) && teams::lets_add(context, append, user)
 }
 
-pub(super) fn is_willing(append: &Append, user: UserId) -> bool {
+pub fn is_willing(append: &Append, user: UserId) -> bool {
     append.terms.get().is_none_or(|terms| !terms.unwilling.contains(&user))
 }
 
@@ -190,12 +186,7 @@ fn join(context: &mut CommandContext<'_, '_>, kind: EventKind, mut body: GroupBo
     change(kind, &body, joining, audience)
 }
 
-pub(super) fn remove(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    users: &[UserId],
-) -> Result<NewEvent, NotApplied> {
-    let own = context.conversation.require(append, Role::Admin)?;
+pub fn remove(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, NotApplied> {
     if append.authority == Authority::Member && users.contains(&append.sender) {
         return Err(Refusal::Invalid("use `conversation:leave` to remove yourself".into()).into());
     }
@@ -208,7 +199,8 @@ pub(super) fn remove(
     if present.is_empty() {
         return Err(Refusal::NoChange("none of these users is a member".into()).into());
     }
-    if own < Role::Owner && present.iter().any(|(_, member)| member.role > Role::Member) {
+    let has_admin = present.iter().any(|(_, member)| member.role > Role::Member);
+    if has_admin && !context.conversation.allows(append, Act::RemoveAdmin) {
         return Err(Refusal::NotAllowed("only an owner can remove an admin or an owner".into()).into());
     }
     part(context, &present)
@@ -267,7 +259,6 @@ fn set_role(
     user: UserId,
     role: Role,
 ) -> Result<NewEvent, NotApplied> {
-    context.conversation.require(append, Role::Owner)?;
     let member =
         *context.conversation.member(user).ok_or_else(|| Refusal::Invalid("the user is not a member".into()))?;
     if member.role == role && !append.is_imported() {
@@ -297,13 +288,7 @@ fn has_another_owner(context: &CommandContext<'_, '_>, append: &Append, than: Us
     Ok(seniority.iter().any(|it| it.role == Role::Owner && it.user != than))
 }
 
-pub(super) fn write(
-    context: &mut CommandContext<'_, '_>,
-    user: UserId,
-    role: Role,
-    joined_seq: Seq,
-    left_seq: Option<Seq>,
-) {
+pub fn write(context: &mut CommandContext<'_, '_>, user: UserId, role: Role, joined_seq: Seq, left_seq: Option<Seq>) {
     let (slot, conversation) = (context.slot, context.id);
     context.draft.member(WrittenMember {
         slot,
@@ -316,6 +301,6 @@ pub(super) fn write(
     });
 }
 
-pub(super) fn change(kind: EventKind, body: &GroupBody, changing: Vec<Recipient>, audience: Audience) -> NewEvent {
+pub fn change(kind: EventKind, body: &GroupBody, changing: Vec<Recipient>, audience: Audience) -> NewEvent {
     NewEvent { kind, body: encode_group(body), target: None, changing, audience }
 }

@@ -4,7 +4,7 @@
 
 use tertulia_wire::client::{ConversationSettings, Timer, TimerStart};
 
-use super::{conversation::Conversation, log::CommandContext};
+use super::{context::CommandContext, conversation::Conversation};
 use crate::store::WrittenExpiry;
 
 const DAY_MS: i64 = 86_400_000;
@@ -15,7 +15,7 @@ impl Conversation {
     /// The timer of a new message. A large group and an audience have no receipts, so there it is counted from sending.
     ///
     /// An agent's answer can repeat its question, so the question's timer applies if it is the shorter one.
-    pub(super) fn timer(&self, of_question: Option<Timer>) -> Option<Timer> {
+    pub fn timer(&self, of_question: Option<Timer>) -> Option<Timer> {
         let current = self.settings.get().and_then(|it| it.timer());
         let timer = current.into_iter().chain(of_question).min_by_key(|it| it.after_s)?;
         Some(if self.is_large() || self.is_room() { Timer { from: TimerStart::Sending, ..timer } } else { timer })
@@ -24,13 +24,13 @@ impl Conversation {
 
 /// Why a conversation may need retention.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cause {
+pub enum Cause {
     Event { timer: Option<Timer> },
     Reading,
     NewRules,
 }
 
-pub(super) fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
+pub fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
     let conversation = &*context.conversation;
     let timer = if let Cause::Event { timer } = cause { timer } else { None };
     let settings = match conversation.settings.get() {
@@ -61,7 +61,7 @@ pub(super) fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
 }
 
 /// The conversation's retention limits: the age in milliseconds, and the number of messages.
-pub(super) fn rules(settings: &ConversationSettings) -> (Option<i64>, Option<i64>) {
+pub fn rules(settings: &ConversationSettings) -> (Option<i64>, Option<i64>) {
     let unless_zero = |number: u32| (number > 0).then_some(i64::from(number));
     (unless_zero(settings.retention_days).map(|days| days * DAY_MS), unless_zero(settings.retention_messages))
 }

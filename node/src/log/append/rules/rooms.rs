@@ -1,20 +1,19 @@
 //! Decides a room's settings, and what its audience may write without joining (ADR 64).
 
 use tertulia_wire::{
-    Role,
     audience::{VOTE_DELIVERIES_MAX, VOTE_RATE_MAX},
-    client::{AudienceRight, ConversationSettings, EncryptionPolicy, HistoryAccess, RoomAudience, SettingsChange},
-    cluster::{Action, Append, Authority, Refusal},
+    client::{ConversationSettings, EncryptionPolicy, HistoryAccess, RoomAudience, SettingsChange},
+    cluster::{Action, Append, Refusal},
 };
 
-use super::{bans, conversation::Conversation, log::CommandContext, reactions, rights::Right};
+use super::{bans, context::CommandContext, conversation::Conversation, reactions, rights::Relation};
 
 /// The audience may send as much at once as its rate allows in this time.
 const BURST_US: i64 = 1_000_000;
 
 /// The Unix times up to which a room's audience has used its rates.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct AudiencePace {
+pub struct AudiencePace {
     votes_until_us: i64,
     others_until_us: i64,
 }
@@ -23,46 +22,26 @@ impl Conversation {
     pub fn is_room(&self) -> bool {
         self.settings.get().is_some_and(ConversationSettings::is_room)
     }
-
-    /// Whether the command is for a room, from a user who is not its member.
-    pub(super) fn is_from_viewer(&self, append: &Append) -> bool {
-        self.is_room() && append.authority == Authority::Member && self.member(append.sender).is_none()
-    }
 }
 
-/// Refuses a command [from a viewer](Conversation::is_from_viewer) that the room does not allow.
-pub(super) fn admit(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
-    let needed = match append.action {
-        Action::Message { .. } | Action::Edit { .. } => AudienceRight::Write,
-        Action::React { .. } => AudienceRight::React,
-        Action::Delete { .. } => AudienceRight::Read,
-        Action::Leave if context.conversation.follower(append.sender).is_some() => {
-            return Err(Refusal::NotAllowed("you follow this room and are no member; use `room:unfollow`".into()));
-        }
-        _ => return Err(Refusal::NotFound),
-    };
+/// Refuses a follower or viewer who is not in the room's audience, or is banned.
+pub fn require_in_audience(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
     append.people().ok_or(Refusal::NeedsPeople)?;
     let (settings, person) =
         context.conversation.settings.get().zip(append.person(append.sender)).ok_or(Refusal::NotFound)?;
-    let only_admins_write = context.conversation.lowest_role(Right::Write) > Role::Member;
-    let why = if !person.is_in_audience(settings, context.moment.now_ms) {
+    if !person.is_in_audience(settings, context.moment.now_ms) {
         return Err(Refusal::NotFound);
-    } else if bans::is_banned(context, append, append.sender) {
-        "you are banned from this group"
-    } else if settings.audience_may < needed || needed == AudienceRight::Write && only_admins_write {
-        "the room's audience may not do this"
-    } else if append.mentions_all() {
-        "only members can mention everybody"
-    } else {
-        return Ok(());
-    };
-    Err(Refusal::NotAllowed(why.into()))
+    }
+    if bans::is_banned(context, append, append.sender) {
+        return Err(Refusal::NotAllowed("you are banned from this group".into()));
+    }
+    Ok(())
 }
 
 /// Checks the audience's rates. Returns the room's pace for the case that the command is committed.
-pub(super) fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<AudiencePace, Refusal> {
+pub fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<AudiencePace, Refusal> {
     let (mut pace, now_us) = (context.conversation.audience_pace, context.moment.now_ms * 1000);
-    let is_exempt = !context.conversation.is_from_viewer(append)
+    let is_exempt = !matches!(context.conversation.relation_of(append), Relation::Follower | Relation::Viewer)
         || matches!(append.action, Action::Delete { .. })
         || append.terms.get().is_some_and(|terms| terms.held_at_ms.is_some());
     let Some(rate) = context.conversation.settings.get().filter(|_| !is_exempt).map(|it| it.audience_rate) else {
@@ -86,7 +65,7 @@ pub(super) fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Res
 }
 
 /// Checks the settings that a room would have after this change. Returns it with `encryption`, if an audience implies that.
-pub(super) fn checked(
+pub fn checked(
     context: &CommandContext<'_, '_>,
     append: &Append,
     mut change: SettingsChange,

@@ -1,7 +1,7 @@
 //! Decides updates of a conversation's own fields. An update is applied to a copy, so that it is atomic.
 
 use tertulia_wire::{
-    EventKind, GroupBody, Open, Role,
+    EventKind, GroupBody, Open,
     client::{ConversationChange, ConversationSettings, Invitation, Pin, SettingsChange, TimerStart},
     cluster::{Append, Authority, OPENED, Refusal},
     limits::{INVITATIONS_MAX, PINS_MAX},
@@ -10,17 +10,17 @@ use tertulia_wire::{
 
 use super::{
     commit::{Audience, commit},
+    context::{CommandContext, Decision},
     conversation::{Conversation, Kind},
     direct, encryption,
     event::target,
     expiry::{self, Cause},
     followers, group,
-    log::{CommandContext, Decision},
-    rights::{APP, Right},
+    rights::{APP, Act},
     rooms, teams,
 };
 
-pub(super) fn decide(
+pub fn decide(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
     change: &ConversationChange,
@@ -81,7 +81,7 @@ pub(super) fn decide(
 }
 
 /// The body of the next event, which changes `what` and no setting. Like every update, it carries the settings.
-pub(super) fn without_settings(conversation: &mut Conversation, what: &str) -> GroupBody {
+pub fn without_settings(conversation: &mut Conversation, what: &str) -> GroupBody {
     let seq = conversation.last_seq.next();
     conversation.settings.change(|settings| settings.seq = seq);
     GroupBody { settings: conversation.settings.clone(), changed: vec![what.to_owned()], ..GroupBody::default() }
@@ -123,23 +123,19 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
 fn allow_in_group(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
     let ConversationChange { name, settings, pin, unpin, invite, withdraw } = change;
     if name.is_some() || settings.is_some() || pin.is_some() || unpin.is_some() {
-        conversation.allow(append, Right::Change)?;
+        conversation.allow(append, Act::Change)?;
     }
     if settings.as_ref().is_some_and(SettingsChange::has_rules) {
-        conversation.require(append, Role::Admin)?;
+        conversation.allow(append, Act::ChangeRules)?;
     }
     if invite.is_some() || withdraw.is_some() {
-        conversation.allow(append, Right::Add)?;
+        conversation.allow(append, Act::Add)?;
     }
     Ok(())
 }
 
 /// Gives a new group its settings, and returns their part of its first event.
-pub(super) fn begin(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    member_count: u64,
-) -> Result<GroupBody, Refusal> {
+pub fn begin(context: &mut CommandContext<'_, '_>, append: &Append, member_count: u64) -> Result<GroupBody, Refusal> {
     let change = append.first_settings().cloned().unwrap_or_default();
     allow_settings(context.conversation, append, &SettingsChange { encrypted: None, ..change.clone() })?;
     if change.encrypted == Some(true)
@@ -199,7 +195,7 @@ fn change_invitations(
     };
     for ended in invitations.extract_if(.., ends) {
         if ended.created_by != append.sender {
-            context.conversation.require(append, Role::Admin)?;
+            context.conversation.allow(append, Act::WithdrawOthersInvitation)?;
         }
     }
     let Some(new) = new else { return Ok(()) };

@@ -5,7 +5,7 @@
 
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
-    EventKind, Open, ReactionBody, ReactionChange, Role, Target,
+    EventKind, Open, ReactionBody, ReactionChange, Target,
     cluster::{Action, Append, Authority, COUNTS, Refusal, Terms, Treatment, Withdrawal, server_temp_id},
     encode_reaction,
     limits::{REACTIONS_PER_MESSAGE_MAX, REACTIONS_PER_USER_MAX},
@@ -16,9 +16,9 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::{
     commit::{Audience, NewEvent, by_server, commit},
+    context::CommandContext,
     event::target,
-    log::CommandContext,
-    rights::APP,
+    rights::{APP, Act},
     target::{TargetMessage, poll_of},
 };
 use crate::store::{WrittenPoll, WrittenReaction};
@@ -61,14 +61,14 @@ pub fn in_name_of_its_user(append: &mut Append) {
 }
 
 /// The other ids of the sender's person, whose votes the command depends on.
-pub(super) fn other_voters(append: &Append, emoji: &str) -> impl Iterator<Item = UserId> {
+pub fn other_voters(append: &Append, emoji: &str) -> impl Iterator<Item = UserId> {
     let terms = append.terms.get().filter(|_| is_vote(emoji));
     let heir = terms.and_then(|it| if let Withdrawal::Merge(heir) = it.withdrawal? { Some(heir) } else { None });
     terms.into_iter().flat_map(|it| it.former_ids.iter().copied()).chain(heir)
 }
 
 /// Whether the command adds or removes a vote.
-pub(super) fn votes(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
+pub fn votes(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::React { message, emoji, .. } = &append.action else { return false };
     let message = context.details.target(context.id, *message);
     context.level >= COUNTS && message.is_some_and(|it| Meaning::of(it, emoji, false) == Meaning::Vote)
@@ -76,7 +76,7 @@ pub(super) fn votes(context: &mut CommandContext<'_, '_>, append: &Append) -> bo
 
 /// Commits the events that must precede the reaction's own, and returns that. A shadowed reaction changes nothing, and its event
 /// looks to its sender as if it had.
-pub(super) fn decide(
+pub fn decide(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
     (id, emoji, change): (EventId, &str, ReactionChange),
@@ -84,7 +84,7 @@ pub(super) fn decide(
 ) -> Result<NewEvent, Refusal> {
     allow_moderator(context, append, id)?;
     let has_polls = context.level >= COUNTS;
-    let is_admin = context.conversation.member(append.sender).is_some_and(|it| it.role >= Role::Admin);
+    let moderates = context.conversation.allows(append, Act::Moderate);
     let is_allowed = append.authority == Authority::App
         || context.conversation.settings.get().is_none_or(|it| it.reactions.include(emoji, &it.reaction_list));
     let rule = context.conversation.settings.get().map(|it| it.reactions);
@@ -92,7 +92,7 @@ pub(super) fn decide(
     message.poll.take_if(|_| !has_polls);
     let reaction = Reaction { user: append.sender, emoji: message.spelling(append.sender, emoji), change };
     let meaning = Meaning::of(message, emoji, append.is_imported());
-    let breaks_rules = match check_poll(message, append, &reaction, (meaning, is_admin)) {
+    let breaks_rules = match check_poll(message, append, &reaction, (meaning, moderates)) {
         // History from elsewhere is taken as it was.
         Err(_) if append.is_imported() => true,
         checked => checked.map(|()| false)?,
@@ -122,11 +122,7 @@ pub(super) fn decide(
 
 /// Every edit voids a poll's votes, also for clients up to 0.5. So it is refused where that would come as a surprise, or where
 /// readers would disagree on the votes.
-pub(super) fn allow_edit(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    edit: &NewEvent,
-) -> Result<(), Refusal> {
+pub fn allow_edit(context: &mut CommandContext<'_, '_>, append: &Append, edit: &NewEvent) -> Result<(), Refusal> {
     let has_rules = context.level >= COUNTS && !append.is_imported();
     let Some(message) = edit.target.filter(|_| has_rules).and_then(|it| context.details.target(context.id, it.id))
     else {
@@ -145,23 +141,24 @@ pub(super) fn allow_edit(
 
 fn allow_moderator(context: &mut CommandContext<'_, '_>, append: &Append, id: EventId) -> Result<(), Refusal> {
     let Some(moderator) = append.moderator().filter(|user| *user != APP) else { return Ok(()) };
-    let member = *context.conversation.member(moderator).ok_or(Refusal::NotFound)?;
-    if member.role < Role::Admin || append.is(Treatment::Shadowed) {
-        return Err(Refusal::NotAllowed("you must be an admin to remove another user's reaction".into()));
+    let relation = context.conversation.relation_by_id(moderator);
+    context.conversation.permit(relation, Act::RemoveOthersReaction)?;
+    if append.is(Treatment::Shadowed) {
+        return Err(Refusal::NotAllowed("you must be an admin to do this".into()));
     }
     if context.conversation.is_closed() {
         return Err(Refusal::NotAllowed("the conversation is closed".into()));
     }
-    let first_seq = Some(member.first_seq()).filter(|_| !context.conversation.is_room());
+    let first_seq = context.conversation.history_of(moderator, Authority::Member).ok_or(Refusal::NotFound)?.first_seq;
     let message = target(context, append, id)?;
-    if message.kind == EventKind::Message && Some(message.seq) >= first_seq { Ok(()) } else { Err(Refusal::NotFound) }
+    if message.kind == EventKind::Message && message.seq >= first_seq { Ok(()) } else { Err(Refusal::NotFound) }
 }
 
 fn check_poll(
     message: &TargetMessage,
     append: &Append,
     Reaction { user, emoji, change }: &Reaction,
-    (meaning, is_admin): (Meaning, bool),
+    (meaning, moderates): (Meaning, bool),
 ) -> Result<(), Refusal> {
     let is_closed = message.state.closed;
     if let Some(Withdrawal::Merge(heir)) = append.withdrawal() {
@@ -182,9 +179,7 @@ fn check_poll(
         (Meaning::Closing, ReactionChange::Add) if is_closed => {
             Err(Refusal::NoChange("the poll is already closed".into()))
         }
-        (Meaning::Closing, ReactionChange::Add)
-            if !append.is_by(message.sender) && !is_admin && append.authority != Authority::App =>
-        {
+        (Meaning::Closing, ReactionChange::Add) if !append.is_by(message.sender) && !moderates => {
             Err(Refusal::NotAllowed("only its author or an admin can close a poll".into()))
         }
         (Meaning::Closing, ReactionChange::Remove) if *user == message.sender => {

@@ -1,31 +1,26 @@
 //! Decides messages, edits and deletions, and what they have in common with [`reactions`].
 
 use bytes::Bytes;
-use tertulia_shard_map::{EventId, UserId};
+use tertulia_shard_map::EventId;
 use tertulia_wire::{
-    EventKind, ReactionChange, Role, Target,
+    EventKind, ReactionChange, Target,
     cluster::{Action, AnswerResponse, Append, Authority, Refusal, Treatment},
 };
 
 use super::{
     app_data,
     commit::{Audience, NewEvent, commit},
+    context::{CommandContext, Decision},
     deletion,
     direct::has_begun,
-    followers,
-    log::{CommandContext, Decision},
-    reactions, responses,
-    rights::Right,
+    followers, reactions, responses,
+    rights::Act,
     rooms,
     target::TargetMessage,
     teams,
 };
 
-pub(super) fn decide(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    payload_hash: i64,
-) -> Result<Decision, Refusal> {
+pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
     let deletes = matches!(append.action, Action::Delete { .. });
     // A block does not stop users from deleting their own messages.
     if !deletes && append.authority == Authority::Member && context.conversation.is_blocked() {
@@ -45,7 +40,7 @@ pub(super) fn decide(
     let mut new = match &append.action {
         Action::Message { body } => {
             context.conversation.require_open()?;
-            allow_writing(context, append)?;
+            allow_mentions(context, append)?;
             context.allow_body(append, append.sender, body)?;
             super::answers::require_question(context, append)?;
             check_condition(context, append)?;
@@ -80,7 +75,7 @@ pub(super) fn decide(
         Action::Respond { message, response } => {
             context.conversation.require_open()?;
             if *response == AnswerResponse::Retry {
-                allow_writing(context, append)?;
+                context.conversation.allow(append, Act::Write)?;
             }
             let author = target(context, append, *message)?.sender;
             let current = context.details.body(context.id, *message);
@@ -88,8 +83,8 @@ pub(super) fn decide(
             about(EventKind::Edit, body, *message, target(context, append, *message)?)
         }
         Action::Delete { message } => {
-            let is_admin = role(context, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
-            let may_delete_others = append.authority == Authority::App || is_admin;
+            let is_restricted = append.authority == Authority::Member && append.is(Treatment::Shadowed);
+            let may_delete_others = context.conversation.allows(append, Act::Moderate) && !is_restricted;
             let unlocked = app_data::require_unlocked(context.details.body(context.id, *message), append);
             let target = found(context, append, *message)?;
             if target.deleted {
@@ -160,9 +155,8 @@ fn is_shadowed(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     }
 }
 
-fn allow_writing(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
-    context.conversation.allow(append, Right::Write)?;
-    if append.mentions_all() { context.conversation.allow(append, Right::MentionAll) } else { Ok(()) }
+fn allow_mentions(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    if append.mentions_all() { context.conversation.allow(append, Act::MentionAll) } else { Ok(()) }
 }
 
 fn check_condition(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
@@ -192,11 +186,12 @@ fn edit(
     message: EventId,
     body: Bytes,
 ) -> Result<NewEvent, Refusal> {
-    allow_writing(context, append)?;
+    allow_mentions(context, append)?;
+    let may_edit_others = context.conversation.allows(append, Act::EditOthers);
     let held_at_ms = append.terms.get().and_then(|terms| terms.held_at_ms);
     context.at_ms = held_at_ms.unwrap_or(context.at_ms);
     let target = target(context, append, message)?;
-    if append.authority == Authority::Member && !append.is_by(target.sender) {
+    if !may_edit_others && !append.is_by(target.sender) {
         return Err(Refusal::NotAllowed("the message was sent by another user".into()));
     }
     if held_at_ms.is_some() && target.edited_at_ms >= held_at_ms {
@@ -227,12 +222,8 @@ fn about(kind: EventKind, body: Bytes, id: EventId, message: &TargetMessage) -> 
     NewEvent { kind, body, target, changing: Vec::new(), audience: Audience::Usual }
 }
 
-fn role(context: &CommandContext<'_, '_>, user: UserId) -> Role {
-    context.conversation.member(user).map_or(Role::Member, |member| member.role)
-}
-
 /// A message of this conversation that the sender may read and that is not deleted.
-pub(super) fn target<'a>(
+pub fn target<'a>(
     context: &'a mut CommandContext<'_, '_>,
     append: &Append,
     message: EventId,
@@ -246,15 +237,13 @@ fn found<'a>(
     append: &Append,
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
-    let member = context.conversation.member(append.sender).map(|member| (member.first_seq(), member.granted_seq()));
-    let reads_all = append.authority == Authority::App || context.conversation.is_room();
+    let history = context.conversation.history_of(append.sender, append.authority);
     let deleted_seq = context.conversation.deleted_seq;
     let found =
         context.details.target(context.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
     // Users can delete their own messages even after clearing their history, or if shadowed under a former user id.
     let deletes_own = matches!(append.action, Action::Delete { .. }) && append.is_by(found.sender);
-    let first = member.map(|(first, granted)| if deletes_own { granted } else { first });
-    let is_visible = reads_all || first.is_some_and(|first| first <= found.seq);
+    let is_visible = history.is_some_and(|it| found.seq >= if deletes_own { it.granted_seq } else { it.first_seq });
     let sees_shadow = append.authority == Authority::App || found.sender == append.sender || deletes_own;
     let kind = found.kind.behind_shadow().filter(|_| sees_shadow).unwrap_or(found.kind);
     if is_visible && kind == EventKind::Message { Ok(found) } else { Err(Refusal::NotFound) }

@@ -10,7 +10,7 @@ use tertulia_wire::{
     teams::is_same_team,
 };
 
-use super::{conversation::Conversation, direct::has_begun, log::CommandContext, rights::APP};
+use super::{context::CommandContext, conversation::Conversation, direct::has_begun, rights::APP};
 
 impl Conversation {
     /// Empty if it has none.
@@ -20,7 +20,7 @@ impl Conversation {
 }
 
 /// Refuses what would cross a team's edge. An outsider gets the same answer as for somebody who does not exist.
-pub(super) fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+pub fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
     let can_begin =
         append.direct_peer.is_some() || matches!(append.action, Action::Create { .. } | Action::OpenDirect(_));
     let (begins, is_user) = (can_begin && !has_begun(context.conversation), append.authority == Authority::Member);
@@ -54,7 +54,7 @@ fn require_team(conversation: &Conversation, append: &Append) -> Result<(), Refu
 }
 
 /// Whether the sender may bring this user into the group.
-pub(super) fn lets_add(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
+pub fn lets_add(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
     let team =
         if has_begun(context.conversation) { context.conversation.team() } else { team_of(append, append.sender) };
     !context.config.teams.are_on()
@@ -64,7 +64,7 @@ pub(super) fn lets_add(context: &CommandContext<'_, '_>, append: &Append, user: 
 }
 
 /// The team of a conversation that begins with this command: the given one, or that of the first user who has one.
-pub(super) fn of_new(append: &Append) -> Option<String> {
+pub fn of_new(append: &Append) -> Option<String> {
     let opening = if let Action::OpenDirect(it) = &append.action { it.settings.get() } else { None };
     let given = opening.into_iter().chain(append.first_settings()).find_map(|it| it.team.clone());
     let users = if append.authority == Authority::App { append.named_users() } else { vec![append.sender] };
@@ -72,7 +72,7 @@ pub(super) fn of_new(append: &Append) -> Option<String> {
 }
 
 /// Gives a direct conversation its team as it begins. That needs no event: nobody has its settings yet.
-pub(super) fn assign(conversation: &mut Conversation, append: &Append) {
+pub fn assign(conversation: &mut Conversation, append: &Append) {
     if conversation.team().is_empty()
         && let Some(team) = of_new(append)
     {
@@ -80,7 +80,7 @@ pub(super) fn assign(conversation: &mut Conversation, append: &Append) {
     }
 }
 
-pub(super) fn allow_change(conversation: &Conversation, change: &SettingsChange) -> Result<(), Refusal> {
+pub fn allow_change(conversation: &Conversation, change: &SettingsChange) -> Result<(), Refusal> {
     let own = conversation.team();
     if !own.is_empty() && change.team.as_ref().is_some_and(|team| team != own) {
         return Err(Refusal::NotAllowed("a conversation's team cannot change".into()));

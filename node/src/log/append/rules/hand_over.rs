@@ -12,15 +12,15 @@ use tertulia_wire::{
 
 use super::{
     commit::{Audience, commit},
+    context::{CommandContext, Decision},
     conversation::Member,
     group::{change, write},
-    log::{CommandContext, Decision},
     past,
     standing::stamp,
 };
 use crate::store::{MemberPast, entry::staying};
 
-pub(super) fn decide(
+pub fn decide(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
     it: &HandOver,

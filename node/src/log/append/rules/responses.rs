@@ -12,7 +12,7 @@ use tertulia_wire::{
 };
 
 /// The new body of `author`'s message.
-pub(super) fn apply(
+pub fn apply(
     current: &[u8],
     author: UserId,
     append: &Append,

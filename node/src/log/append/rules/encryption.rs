@@ -9,7 +9,7 @@ use tertulia_wire::{
     limits::ENCRYPTED_MEMBERS_MAX,
 };
 
-use super::{log::CommandContext, rights::APP};
+use super::{context::CommandContext, rights::APP};
 
 impl CommandContext<'_, '_> {
     /// The conversation's policy, or else the cluster's.
@@ -53,7 +53,7 @@ impl CommandContext<'_, '_> {
 }
 
 /// Checks what a change of the settings does to encryption. Returns it with `encrypted`, if its policy implies that.
-pub(super) fn checked(
+pub fn checked(
     context: &CommandContext<'_, '_>,
     append: &Append,
     change: &SettingsChange,
@@ -88,7 +88,7 @@ fn copies_settings(append: &Append) -> bool {
 }
 
 /// Refuses an encrypted group with more members than clients can encrypt for.
-pub(super) fn allow_members(count: u64) -> Result<(), Refusal> {
+pub fn allow_members(count: u64) -> Result<(), Refusal> {
     if count > ENCRYPTED_MEMBERS_MAX {
         return Err(Refusal::LimitReached(format!(
             "an encrypted group can have at most {ENCRYPTED_MEMBERS_MAX} members"

@@ -13,10 +13,10 @@ use tertulia_wire::{
 
 use super::{
     answers,
+    context::{CommandContext, Decision, Due},
     conversation::Existence,
     expiry::{self, Cause},
     followers,
-    log::{CommandContext, Decision, Due},
     rights::APP,
     standing,
 };
@@ -26,7 +26,7 @@ use crate::store::{
 };
 
 /// The fields of a new event that depend on the command. [`commit`] adds the rest.
-pub(super) struct NewEvent {
+pub struct NewEvent {
     pub kind: EventKind,
     pub body: Bytes,
     pub target: Option<Target>,
@@ -37,7 +37,7 @@ pub(super) struct NewEvent {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Audience {
+pub enum Audience {
     /// All members, or in a large group only the users whom the event concerns.
     Usual,
     /// All members even of a large group, because it has just become large or the message mentions everybody.
@@ -47,12 +47,7 @@ pub(super) enum Audience {
 }
 
 /// Assigns the next seq to an event, and adds the event to the batch.
-pub(super) fn commit(
-    context: &mut CommandContext<'_, '_>,
-    append: &Append,
-    payload_hash: i64,
-    new: NewEvent,
-) -> Decision {
+pub fn commit(context: &mut CommandContext<'_, '_>, append: &Append, payload_hash: i64, new: NewEvent) -> Decision {
     followers::end_expired(context);
     let keeps_unread = standing::keep_unread(context, append);
     let id = context.next_id();
@@ -110,7 +105,7 @@ pub(super) fn commit(
 }
 
 /// The command of the next event, if no caller has asked for that.
-pub(super) fn by_server(context: &CommandContext<'_, '_>, reason: &str, action: Action) -> Append {
+pub fn by_server(context: &CommandContext<'_, '_>, reason: &str, action: Action) -> Append {
     Append {
         conversation: context.id,
         direct_peer: None,
@@ -156,7 +151,7 @@ fn recipients(
 
 /// Adds a direct conversation that exists only in memory to the batch. A block can create one before its first event;
 /// users must not be able to detect that.
-pub(super) fn begin(context: &mut CommandContext<'_, '_>) {
+pub fn begin(context: &mut CommandContext<'_, '_>) {
     if context.conversation.existence == Existence::Stored
         || !context.id.is_direct()
         || context.draft.creates(context.id)

@@ -60,7 +60,7 @@ impl From<StoredTarget> for TargetMessage {
     }
 }
 
-pub(super) fn poll_of(body: &[u8]) -> Option<Poll> {
+pub fn poll_of(body: &[u8]) -> Option<Poll> {
     body.windows(TYPE.len()).any(|bytes| bytes == TYPE.as_bytes()).then(|| Poll::of(&decode_message(body).ok()?))?
 }
 

@@ -1,0 +1,272 @@
+//! Who may do what in a conversation: what a person is to it, and one table of what each such relation may do.
+//!
+//! A new relation or act does not compile until the table decides each of its cases. What holds for all users alike, such as a
+//! closed conversation or a block, is not in the table.
+
+use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_wire::{
+    Role,
+    client::{AudienceRight, ConversationSettings, Invitation},
+    cluster::{Action, Append, Authority, Refusal},
+};
+
+use super::conversation::{Conversation, Kind};
+
+/// The sender id of the app's own messages.
+pub const APP: UserId = UserId::from_u128(0);
+
+/// What somebody is to a conversation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Relation {
+    /// The app's back end, also when it acts in a user's name.
+    App,
+    Member(Role),
+    Follower,
+    /// Any other user, if the conversation is a room. Only their profile shows whether they are in its audience.
+    Viewer,
+    Outsider,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Act {
+    /// Create a conversation that does not exist.
+    Start,
+    /// Send a message, or edit one's own.
+    Write,
+    MentionAll,
+    SkipSlowMode,
+    React,
+    DeleteOwn,
+    EditOthers,
+    /// Delete others' messages, and close their polls.
+    Moderate,
+    RemoveOthersReaction,
+    /// Send a signal or a stream, and stop an answer.
+    Signal,
+    ListStreams,
+    Type,
+    /// Move one's read mark.
+    Mark,
+    /// Decide an answer's approval, or ask for another attempt.
+    Respond,
+    WriteAnswer,
+    Join,
+    Leave,
+    /// Send an update. Each of its parts is an act of its own.
+    Update,
+    /// Change the name, the pins, or a setting of `Setter::Members`.
+    Change,
+    /// Change a setting of `Setter::Admins`.
+    ChangeRules,
+    /// Add or invite members.
+    Add,
+    WithdrawOthersInvitation,
+    Remove,
+    RemoveAdmin,
+    /// Ban, lift a ban, or learn of one.
+    Ban,
+    SetRole,
+    /// Delete the conversation, merge accounts, or set a message's `app_data`.
+    Manage,
+}
+
+/// A setting that names the lowest role for an act.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Who {
+    Writes,
+    Adds,
+    Changes,
+    MentionsAll,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rule {
+    Yes,
+    No(&'static str),
+    /// Refused as if the conversation did not exist.
+    Hidden,
+    IfRole(Role),
+    IfAmong(Who),
+    /// For those in the room's audience who are not banned. Others get no hint that the room exists.
+    IfAudienceMay(AudienceRight),
+    /// Hidden, unless the group [admits](Conversation::admits) the user.
+    IfInvited,
+}
+
+impl Relation {
+    pub const fn rule(self, act: Act) -> Rule {
+        use Role::{Admin, Owner};
+        use Rule::{Hidden, IfAmong, IfAudienceMay, IfInvited, IfRole, No, Yes};
+        const READ: Rule = IfAudienceMay(AudienceRight::Read);
+        const REACT: Rule = IfAudienceMay(AudienceRight::React);
+        const WRITE: Rule = IfAudienceMay(AudienceRight::Write);
+        const NOT_APP: Rule = No("only the app's back end can do this");
+        const NOT_MEMBER: Rule = No("only members can do this");
+        const UNFOLLOW: Rule = No("you follow this room and are no member; use `room:unfollow`");
+        #[rustfmt::skip]
+        let [app, member, follower, viewer, outsider] = match act {
+            //                                app  member                     follower    viewer      outsider
+            Act::Start                    => [Yes, Yes,                       Yes,        Yes,        Yes],
+            Act::Write                    => [Yes, IfAmong(Who::Writes),      WRITE,      WRITE,      Hidden],
+            Act::MentionAll               => [Yes, IfAmong(Who::MentionsAll), NOT_MEMBER, NOT_MEMBER, Hidden],
+            Act::SkipSlowMode             => [Yes, IfRole(Admin),             NOT_MEMBER, NOT_MEMBER, Hidden],
+            Act::React                    => [Yes, Yes,                       REACT,      REACT,      Hidden],
+            Act::DeleteOwn                => [Yes, Yes,                       READ,       READ,       Hidden],
+            Act::EditOthers               => [Yes, NOT_APP,                   NOT_APP,    NOT_APP,    Hidden],
+            Act::Moderate                 => [Yes, IfRole(Admin),             NOT_MEMBER, NOT_MEMBER, Hidden],
+            Act::RemoveOthersReaction     => [Yes, IfRole(Admin),             Hidden,     Hidden,     Hidden],
+            Act::Signal                   => [Yes, IfAmong(Who::Writes),      Hidden,     Hidden,     Hidden],
+            Act::ListStreams              => [Yes, Yes,                       Hidden,     Hidden,     Hidden],
+            Act::Type                     => [Yes, Yes,                       Hidden,     Hidden,     Hidden],
+            Act::Mark                     => [Yes, Yes,                       Yes,        Hidden,     Hidden],
+            Act::Respond                  => [Yes, Yes,                       Hidden,     Hidden,     Hidden],
+            Act::WriteAnswer              => [Yes, NOT_APP,                   Hidden,     Hidden,     Hidden],
+            Act::Join                     => [Yes, Yes,                       IfInvited,  IfInvited,  IfInvited],
+            Act::Leave                    => [Yes, Yes,                       UNFOLLOW,   Hidden,     Hidden],
+            Act::Update                   => [Yes, Yes,                       Hidden,     Hidden,     Hidden],
+            Act::Change                   => [Yes, IfAmong(Who::Changes),     Hidden,     Hidden,     Hidden],
+            Act::ChangeRules              => [Yes, IfRole(Admin),             Hidden,     Hidden,     Hidden],
+            Act::Add                      => [Yes, IfAmong(Who::Adds),        Hidden,     Hidden,     Hidden],
+            Act::WithdrawOthersInvitation => [Yes, IfRole(Admin),             Hidden,     Hidden,     Hidden],
+            Act::Remove                   => [Yes, IfRole(Admin),             Hidden,     Hidden,     Hidden],
+            Act::RemoveAdmin              => [Yes, IfRole(Owner),             Hidden,     Hidden,     Hidden],
+            Act::Ban                      => [Yes, IfRole(Admin),             Hidden,     Hidden,     Hidden],
+            Act::SetRole                  => [Yes, IfRole(Owner),             Hidden,     Hidden,     Hidden],
+            Act::Manage                   => [Yes, NOT_APP,                   Hidden,     Hidden,     Hidden],
+        };
+        match self {
+            Self::App => app,
+            Self::Member(_) => member,
+            Self::Follower => follower,
+            Self::Viewer => viewer,
+            Self::Outsider => outsider,
+        }
+    }
+}
+
+impl Act {
+    /// What every command of this kind needs. Its content can need more.
+    pub const fn of(action: &Action) -> Self {
+        match action {
+            Action::Create { .. } | Action::OpenDirect(_) => Self::Start,
+            Action::Message { .. } | Action::Edit { .. } => Self::Write,
+            Action::React { .. } => Self::React,
+            Action::Delete { .. } => Self::DeleteOwn,
+            Action::Respond { .. } => Self::Respond,
+            Action::Join { .. } => Self::Join,
+            Action::Leave => Self::Leave,
+            Action::Update(_) => Self::Update,
+            Action::Rename { .. } => Self::Change,
+            Action::Add { .. } => Self::Add,
+            Action::Remove { .. } => Self::Remove,
+            Action::Ban { .. } | Action::Unban { .. } => Self::Ban,
+            Action::SetRole { .. } => Self::SetRole,
+            Action::DeleteConversation | Action::HandOver(_) | Action::SetAppData { .. } => Self::Manage,
+        }
+    }
+}
+
+impl Conversation {
+    /// In a large group, the user must have been [looked up](Self::learn).
+    pub fn relation(&self, user: UserId, authority: Authority) -> Relation {
+        if authority == Authority::App {
+            Relation::App
+        } else if let Some(member) = self.member(user) {
+            Relation::Member(member.role)
+        } else if self.follower(user).is_some() {
+            Relation::Follower
+        } else if self.is_room() {
+            Relation::Viewer
+        } else {
+            Relation::Outsider
+        }
+    }
+
+    /// The relation of somebody who is named by their id alone, which is [`APP`] for the app.
+    pub fn relation_by_id(&self, user: UserId) -> Relation {
+        self.relation(user, if user == APP { Authority::App } else { Authority::Member })
+    }
+
+    pub fn relation_of(&self, append: &Append) -> Relation {
+        self.relation(append.sender, append.authority)
+    }
+
+    /// Applies the table. It takes a viewer to be in the audience, and nobody to be invited.
+    pub fn permit(&self, relation: Relation, act: Act) -> Result<(), Refusal> {
+        let lowest = match relation.rule(act) {
+            Rule::Yes => return Ok(()),
+            Rule::No(why) => return Err(Refusal::NotAllowed(why.into())),
+            Rule::Hidden | Rule::IfInvited => return Err(Refusal::NotFound),
+            Rule::IfAudienceMay(right) if self.audience_may(right) => return Ok(()),
+            Rule::IfAudienceMay(_) => return Err(Refusal::NotAllowed("the room's audience may not do this".into())),
+            Rule::IfRole(lowest) => lowest,
+            Rule::IfAmong(who) => self.lowest_role(who),
+        };
+        if matches!(relation, Relation::Member(role) if role >= lowest) {
+            return Ok(());
+        }
+        let who = if lowest == Role::Owner { "an owner" } else { "an admin" };
+        Err(Refusal::NotAllowed(format!("you must be {who} to do this")))
+    }
+
+    pub fn allow(&self, append: &Append, act: Act) -> Result<(), Refusal> {
+        self.permit(self.relation_of(append), act)
+    }
+
+    pub fn allows(&self, append: &Append, act: Act) -> bool {
+        self.allow(append, act).is_ok()
+    }
+
+    fn audience_may(&self, right: AudienceRight) -> bool {
+        let only_admins_write = self.lowest_role(Who::Writes) > Role::Member;
+        self.settings.get().is_some_and(|settings| settings.audience_may >= right)
+            && !(right == AudienceRight::Write && only_admins_write)
+    }
+
+    fn lowest_role(&self, who: Who) -> Role {
+        let of = |settings: &ConversationSettings| match who {
+            Who::Writes => settings.who_writes.into(),
+            Who::Adds => settings.who_adds.into(),
+            Who::Changes => settings.who_changes.into(),
+            // Only admins may mention everybody in a large group, because that writes to every member's mailbox.
+            Who::MentionsAll if self.is_large() => Role::Admin.max(settings.who_mentions_all.into()),
+            Who::MentionsAll => settings.who_mentions_all.into(),
+        };
+        match (&self.kind, self.settings.get()) {
+            (Kind::Direct(_), _) => Role::Member,
+            (Kind::Group { .. }, Some(settings)) => of(settings),
+            (Kind::Group { .. }, None) => of(&ConversationSettings::default()),
+        }
+    }
+
+    pub fn is_app_owned(&self) -> bool {
+        self.settings.get().is_some_and(|settings| settings.app_owned)
+    }
+
+    /// Refuses a member's change of the name or settings if the app has locked them.
+    pub fn require_unlocked(&self, append: &Append) -> Result<(), Refusal> {
+        if append.authority == Authority::Member && self.settings.get().is_some_and(|settings| settings.locked) {
+            return Err(Refusal::NotAllowed("the app has locked the conversation's name and settings".into()));
+        }
+        Ok(())
+    }
+
+    /// Finds the invitation with this code, even if it has expired.
+    pub fn invitation(&self, id: ConversationId, code: Option<&str>) -> Option<&Invitation> {
+        let wanted = Invitation::id_of(id, code?);
+        self.settings.get()?.invitations.iter().find(|invitation| invitation.id == wanted)
+    }
+
+    /// Whether a non-member may join. An invitation is valid only while its creator may add members, so a removed user
+    /// cannot return with their own invitation.
+    pub fn admits(&self, append: &Append, code: Option<&str>, now_ms: i64) -> bool {
+        let may_add = |user| self.permit(self.relation_by_id(user), Act::Add).is_ok();
+        let code = code.filter(|_| append.terms.get().is_none_or(|terms| !terms.inviter_is_barred));
+        let is_invited = self
+            .invitation(append.conversation, code)
+            .is_some_and(|it| it.expires_at_ms > now_ms && may_add(it.created_by));
+        // Nobody may join an empty group, because it would have no owner, unless the app is that.
+        (self.member_count > 0 || self.is_app_owned())
+            && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
+    }
+}
