@@ -19,7 +19,7 @@ const button = (text = "", onclick = () => {}, more = {}) => h("button", { oncli
 export function showChat(root, client, id, t) {
   const [chat, messages] = [views.conversationView(client, id), views.messagesView(client, id, { threads: "inline" })];
   const [composer, following] = [views.composerView(client, id), new views.Following(client)];
-  const [header, list, footer] = [h("h1"), h("ol", { onscroll: markRead }), h("footer")];
+  const [header, list, footer] = [h("h1"), h("ol", { onscroll: see }), h("footer")];
   const field = /** @type {HTMLInputElement} */ (h("input", { ariaLabel: t.message, dir: "auto" }));
   field.oninput = () => composer.actions.setText(field.value);
   field.onkeydown = (event) => void (event.key === "Enter" && !event.isComposing && composer.actions.send());
@@ -45,8 +45,14 @@ export function showChat(root, client, id, t) {
     ];
   }
 
-  function markRead() {
-    if (!document.hidden && isAtEnd()) client.markRead();
+  /** The element of each row. @type {Map<views.Row, HTMLElement>} */
+  let drawn = new Map();
+
+  function see() {
+    const { top, bottom } = list.getBoundingClientRect();
+    const isInView = (/** @type {DOMRect} */ box) => box.bottom > top && box.top < bottom;
+    const rows = [...drawn].filter(([, element]) => isInView(element.getBoundingClientRect())).map(([row]) => row);
+    if (!document.hidden) messages.see(rows, { isAtEnd: isAtEnd() });
   }
 
   function render() {
@@ -54,18 +60,19 @@ export function showChat(root, client, id, t) {
     if (!info) return;
     const wasAtEnd = isAtEnd();
     const rows = items.map((row) => h("li", { className: row.type }, ...rowOf(row, info)));
+    drawn = new Map(items.map((row, index) => [row, rows[index]]));
     header.textContent = views.titleOf(t, info);
     list.replaceChildren(...(hasOlder ? [h("li", {}, button(t.loadOlder, messages.loadOlder))] : []), ...rows);
     const suggestions = draft.suggestions.map((it) => button(it.name, () => composer.actions.mention(it)));
     footer.replaceChildren(draft.error ? views.errorText(t, draft.error) : "", ...suggestions);
     field.hidden = Boolean(info.readOnly || info.needsEncryption);
     if (field.value !== draft.text) field.value = draft.text;
-    if (!wasAtEnd) return;
+    if (!wasAtEnd) return see();
     const isUnread = (/** @type {views.Row} */ row) => (views.eventOfRow(row)?.seq ?? 0) > info.conversation.readSeq;
     const unread = info.conversation.unread > 0 ? items.find(isUnread) : undefined;
     const stop = following.stopAt(unread, { isWatched: !document.hidden });
     list.scrollTop = stop ? rows[items.indexOf(stop)].offsetTop - list.offsetTop : list.scrollHeight;
-    markRead();
+    see();
   }
 
   // Names and rights come with the client's changes. A view also changes by itself, as when a draft is typed.

@@ -124,23 +124,40 @@ impl Encryption {
         Ok(())
     }
 
-    /// Records that the app's secret opens the backup in use, which has this header.
+    /// Records that the app's secret opens the backup in use. Its header says so too, but the server can change that.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn note_supplied(&self, connection: &Connection, header: &str) -> Result<(), EncryptionError> {
-        let note = "UPDATE encryption_account SET supplied_recovery_id = ?1 WHERE supplied_recovery_id IS NULL";
-        connection.execute(note, [Id(RecoveryDevice::id_of(header))])?;
+    pub fn note_supplied(&self, connection: &Connection) -> Result<(), EncryptionError> {
+        connection.execute("UPDATE encryption_account SET supplied_backup_id = backup_id", [])?;
         Ok(())
     }
 
-    /// Whether that was this very header. The server can change all in it but the salt.
+    /// Whether the app's secret has ever opened the backup in use.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn was_supplied(&self, connection: &Connection, header: &str) -> Result<bool, EncryptionError> {
-        let noted = "SELECT 1 FROM encryption_account WHERE supplied_recovery_id = ?1";
-        Ok(connection.prepare_cached(noted)?.exists([Id(RecoveryDevice::id_of(header))])?)
+    pub fn was_supplied(&self, connection: &Connection) -> Result<bool, EncryptionError> {
+        let noted = "SELECT 1 FROM encryption_account WHERE supplied_backup_id = backup_id";
+        Ok(connection.prepare_cached(noted)?.exists([])?)
+    }
+
+    /// Records that the server still has the backup in use.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn note_backup_seen(&self, connection: &Connection, now_ms: i64) -> Result<(), EncryptionError> {
+        connection.execute("UPDATE encryption_account SET backup_seen_at_ms = ?1", [now_ms])?;
+        Ok(())
+    }
+
+    /// When that was last so, or 0.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn backup_seen_at_ms(&self, connection: &Connection) -> Result<i64, EncryptionError> {
+        let seen = "SELECT coalesce((SELECT backup_seen_at_ms FROM encryption_account), 0)";
+        Ok(connection.query_row(seen, [], |row| row.get(0))?)
     }
 
     /// Whether this is the secret of the backup that was in use last, and a device has retired that. A keychain can lag

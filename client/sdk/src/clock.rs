@@ -1,8 +1,13 @@
 //! The device's wall clock, and the server's.
 
-use std::time::{Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use tertulia_client_store::StoredClock;
+
+/// A wall clock that runs so far ahead of the monotonic one has jumped.
+const JUMP_MS: i64 = 30_000;
+/// How long a jump is ignored, so that a new connection can bring the server's time.
+const DOUBT: Duration = Duration::from_secs(5);
 
 /// Milliseconds since 1970 (UTC), or 0 if the clock is before that.
 pub fn now_ms() -> i64 {
@@ -16,11 +21,12 @@ pub struct ServerClock {
     known: Option<StoredClock>,
     /// When `known` was current.
     since: Instant,
+    doubts_until: Option<Instant>,
 }
 
 impl ServerClock {
     pub fn new(known: Option<StoredClock>) -> Self {
-        Self { known, since: Instant::now() }
+        Self { known, since: Instant::now(), doubts_until: None }
     }
 
     pub fn at(server_ms: i64) -> Self {
@@ -29,13 +35,30 @@ impl ServerClock {
 
     /// It never stands still or goes back. The monotonic time alone would stand still while the device sleeps.
     pub fn now_ms(&mut self) -> i64 {
-        let Some(known) = &mut self.known else { return now_ms() };
-        let elapsed_ms = i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX);
-        let (steady_ms, wall_ms) = (known.at_ms.saturating_add(elapsed_ms), now_ms().saturating_add(known.offset_ms));
-        if wall_ms > steady_ms {
-            (known.at_ms, self.since) = (wall_ms, Instant::now());
+        let Some((steady_ms, wall_ms)) = self.by_both_clocks() else { return now_ms() };
+        self.doubts_until.take_if(|until| *until <= Instant::now());
+        if wall_ms <= steady_ms || self.doubts_until.is_some() {
+            return steady_ms;
         }
-        wall_ms.max(steady_ms)
+        (self.known, self.since) = (self.known.map(|it| StoredClock { at_ms: wall_ms, ..it }), Instant::now());
+        wall_ms
+    }
+
+    /// Whether the wall clock has just jumped ahead. Either the device has slept or its clock was set, and only the server
+    /// knows which.
+    pub fn begins_to_doubt(&mut self) -> bool {
+        let has_jumped = self.by_both_clocks().is_some_and(|(steady, wall)| wall.saturating_sub(steady) > JUMP_MS);
+        let begins = has_jumped && self.doubts_until.is_none();
+        if begins {
+            self.doubts_until = Some(Instant::now() + DOUBT);
+        }
+        begins
+    }
+
+    /// The server's time by the monotonic clock, and by the wall clock.
+    fn by_both_clocks(&self) -> Option<(i64, i64)> {
+        let elapsed_ms = i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX);
+        self.known.map(|it| (it.at_ms.saturating_add(elapsed_ms), now_ms().saturating_add(it.offset_ms)))
     }
 
     pub fn stored(&mut self) -> Option<StoredClock> {
@@ -58,5 +81,15 @@ mod tests {
             let now_ms = ServerClock::new(Some(StoredClock { offset_ms, ..stored })).now_ms();
             assert!((server_ms..server_ms + HOUR_MS).contains(&now_ms));
         }
+    }
+
+    #[test]
+    fn a_jump_ahead_is_ignored_only_while_the_server_is_asked() {
+        let jumped = || ServerClock::new(Some(StoredClock { offset_ms: 2 * HOUR_MS, at_ms: now_ms() }));
+        let mut connected = jumped();
+        assert_eq!([connected.begins_to_doubt(), connected.begins_to_doubt()], [true, false]);
+        assert!(connected.now_ms() < now_ms() + HOUR_MS);
+        connected.doubts_until = Some(Instant::now());
+        assert!([connected, jumped()].iter_mut().all(|it| it.now_ms() > now_ms() + HOUR_MS));
     }
 }

@@ -25,7 +25,7 @@ use std::{
 use futures_util::FutureExt as _;
 use rustls::ClientConfig;
 use tertulia_client_engine::{
-    Change, Connection, Effect, Engine, Input, Loaded, Moment, Notice, RequestFailure, Settings, Ticket,
+    Change, Connection, Effect, Engine, Input, Loaded, Moment, Notice, Reachability, RequestFailure, Settings, Ticket,
 };
 use tertulia_client_store::{Store, StoreError, Touched};
 use tertulia_wire::client::{ClientInfo, Command, Reply};
@@ -280,6 +280,9 @@ impl Driver {
             touched.conversations.iter().for_each(|it| self.reading.changed(*it));
             self.touched.merge(touched);
             inputs.extend(self.advance_reading());
+            if self.connection == Connection::Online && self.clock.begins_to_doubt() {
+                inputs.extend([Reachability::Down, Reachability::Up].map(Input::Network));
+            }
             // Before the app is suspended, the engine waits for pending work on encryption keys. Report a pending push
             // registration as such work, so that the engine waits for it too.
             let keys_underway = self.encrypter.is_underway() || !self.registrar.task.is_empty();

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use tertulia_client_encryption::{BackupHeader, NewBackup, RecoveryDevice, RecoveryKey, RecoveryKeyError};
-use tertulia_shard_map::KeyDeviceId;
+use tertulia_client_encryption::{BackupHeader, EntryKey, NewBackup, RecoveryDevice, RecoveryKey, RecoveryKeyError};
+use tertulia_shard_map::{KeyDeviceId, QueuePosition};
 use tertulia_wire::client::ErrorCode;
 
 use crate::{
@@ -21,7 +21,7 @@ const UPLOAD_POLL: Duration = Duration::from_millis(50);
 pub struct BackupReplacement {
     /// Its recovery device.
     pub id: KeyDeviceId,
-    /// When it was made, as the other device claims; otherwise now.
+    /// When it was made, as the other device claims, but not before this device last found its own backup on the server.
     pub at_ms: i64,
 }
 
@@ -29,11 +29,12 @@ impl Client {
     /// Sets up or restores recovery with a secret that the app keeps: 32 random bytes for each user. Call it at each
     /// start once the client is online, and after [`BackupReplaced`](crate::ClientEvent::BackupReplaced).
     ///
-    /// To replace the secret, pass the new one, with the old ones in `earlier`. If the app has lost the old one, a device
-    /// that still uses the backup moves it to the new one.
+    /// To replace the secret, pass the new one, with the old ones in `earlier`.
     ///
     /// # Errors
-    /// If there is no connection, or no secret opens the current backup. Nothing is overwritten then.
+    /// If there is no connection, or no secret opens the current backup. Nothing is overwritten then. If this device
+    /// still [uses the backup](Self::not_in_backup), the app has lost its secret: see
+    /// [`create_backup_with`](Self::create_backup_with).
     pub fn supply_secret(&self, secret: &RecoveryKey, earlier: &[RecoveryKey]) -> Result<(), ClientError> {
         match self.apply_secret(secret, earlier) {
             // Another device was first.
@@ -43,48 +44,88 @@ impl Client {
     }
 
     fn apply_secret(&self, secret: &RecoveryKey, earlier: &[RecoveryKey]) -> Result<(), ClientError> {
-        let Some(body) = self.backup_header()? else { return self.begin_supplied(secret, None) };
+        let Some(body) = self.backup_header()? else { return self.begin_supplied(secret, None, None) };
         let header = BackupHeader::from_body(&body)?;
         let open = |key: &RecoveryKey| NewBackup::open(header.clone(), key).ok();
         let is_used = || {
             let used = self.with_keys(|keys, store| Ok(keys.encryption().backup_id(store.connection())?));
             used.map(|id| id.as_deref() == Some(header.id()))
         };
+        let restore =
+            || self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery: secret.clone(), answer });
         // The secret of an earlier backup still opens what was backed up before.
-        let is_known = open(secret).is_some();
-        let previous = earlier.iter().find(|it| !is_known && open(it).is_some_and(|it| it.current().is_some()));
-        if let Some(key) = previous.or(is_known.then_some(secret)).filter(|_| !is_used().unwrap_or(false)) {
-            self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery: key.clone(), answer })?;
-        }
-        if !is_used()? {
-            return Err(RecoveryKeyError::OfAnother.into());
-        }
-        let (is_current, noted) = (open(secret).is_some_and(|it| it.current().is_some()), body.clone());
-        let was_supplied = self.with_keys(move |keys, store| {
-            if is_current {
-                keys.encryption().note_supplied(store.connection(), &noted)?;
+        if let Some(opened) = open(secret) {
+            if !is_used()? {
+                restore()?;
             }
-            Ok(keys.encryption().was_supplied(store.connection(), &noted)?)
-        })?;
-        let is_lost = was_supplied && !is_known;
-        if is_lost || previous.is_some() { self.begin_supplied(secret, Some(body)) } else { Ok(()) }
+            if !is_used()? {
+                return Err(RecoveryKeyError::OfAnother.into());
+            }
+            if opened.current().is_some() {
+                self.with_keys(|keys, store| Ok(keys.encryption().note_supplied(store.connection())?))?;
+            }
+            return Ok(());
+        }
+        // An earlier secret may be stolen. So its backup is only read, and then replaced.
+        if let Some(key) = earlier.iter().find_map(|it| open(it)?.current().cloned()) {
+            if is_used()? {
+                return self.begin_supplied(secret, Some(body), None);
+            }
+            self.collect_queue(body.clone(), key.clone())?;
+            self.begin_supplied(secret, Some(body), Some(key))?;
+            return restore().map(drop);
+        }
+        let was_supplied = self.with_keys(|keys, store| Ok(keys.encryption().was_supplied(store.connection())?))?;
+        let has_own_recovery_key = is_used()? && !was_supplied;
+        if has_own_recovery_key { Ok(()) } else { Err(RecoveryKeyError::OfAnother.into()) }
     }
 
-    /// Like [`create_backup`](Self::create_backup), with a new secret of the app's. Use it only against a
-    /// [replacement](Self::backup_replacement) that was not the user's.
+    /// Takes the sessions that wait for the recovery device of a backup which this device does not use.
+    fn collect_queue(&self, header: String, key: EntryKey) -> Result<(), ClientError> {
+        let mut device = self.with_keys(move |keys, _| Ok(keys.encryption().recovery_device(&header, &key)))?;
+        let (id, mut after) = (device.address.device, QueuePosition::default());
+        loop {
+            let page = match self.with_key_server(move |server| async move { server.messages(id, after).await }) {
+                Err(ClientError::Refused(error)) if error.code == ErrorCode::NotFound => return Ok(()),
+                page => page?,
+            };
+            let (senders, page) = self.with_keys(move |keys, store| {
+                Ok((keys.encryption().strangers(store.connection(), &page.messages)?, page))
+            })?;
+            senders.into_iter().try_for_each(|user| self.devices(user).map(drop))?;
+            let (has_more, up_to);
+            (has_more, up_to, device) = self.with_keys(move |keys, store| {
+                Ok((page.has_more, keys.collect_for(&mut device, &page, store, now_ms())?, device))
+            })?;
+            match up_to.filter(|it| has_more && *it > after) {
+                Some(up_to) => after = up_to,
+                None => return Ok(()),
+            }
+        }
+    }
+
+    /// Like [`create_backup`](Self::create_backup), with a new secret of the app's. Use it against a
+    /// [replacement](Self::backup_replacement) that was not the user's, and if the app has lost the secret. The backup's
+    /// entries stay readable if this device uses it.
     ///
     /// # Errors
     /// If there is no connection, or the secret was in use before.
     pub fn create_backup_with(&self, secret: &RecoveryKey) -> Result<(), ClientError> {
-        self.begin_supplied(secret, self.backup_header()?)
+        self.begin_supplied(secret, self.backup_header()?, None)
     }
 
-    fn begin_supplied(&self, secret: &RecoveryKey, replaced: Option<String>) -> Result<(), ClientError> {
+    /// `known` is the key of the backup with the header `replaced`, if this device does not use that.
+    fn begin_supplied(
+        &self,
+        secret: &RecoveryKey,
+        replaced: Option<String>,
+        known: Option<EntryKey>,
+    ) -> Result<(), ClientError> {
         let checked = secret.clone();
         if self.with_keys(move |keys, store| Ok(keys.encryption().is_retired(store.connection(), &checked)?))? {
             return Err(RecoveryKeyError::OfAnother.into());
         }
-        let secret = BackupSecret::Supplied { secret: secret.clone(), replaced };
+        let secret = BackupSecret::Supplied { secret: secret.clone(), replaced, known };
         self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { secret, answer }).map(drop)
     }
 
@@ -104,10 +145,11 @@ impl Client {
         // Whoever has replaced it may have erased theirs since.
         let body = self.backup_header()?.unwrap_or_default();
         let id = RecoveryDevice::id_of(&body);
-        let at_ms = BackupHeader::from_body(&body).ok().and_then(|it| it.at_ms).unwrap_or(i64::MAX).min(now_ms());
-        let doubts =
-            self.with_keys(move |keys, store| Ok(keys.encryption().doubts_recovery(store.connection(), id)?))?;
-        Ok(doubts.then_some(BackupReplacement { id, at_ms }))
+        let claimed_ms = BackupHeader::from_body(&body).ok().and_then(|it| it.at_ms).unwrap_or(i64::MAX);
+        self.with_keys(move |keys, store| {
+            let at_ms = claimed_ms.max(keys.encryption().backup_seen_at_ms(store.connection())?).min(now_ms());
+            Ok(keys.encryption().doubts_recovery(store.connection(), id)?.then_some(BackupReplacement { id, at_ms }))
+        })
     }
 
     /// Records that the user has made the [replacement](Self::backup_replacement) with this id.

@@ -136,6 +136,34 @@ test("timers go by the server's clock, also after a restart, and setting the dev
   assert.equal(text(), undefined);
 });
 
+test("a clock that is set ahead during a connection expires nothing", async (t) => {
+  const realNow = Date.now;
+  const { server, open, connect } = await stage(t, { level: 8, now_ms: realNow() });
+  const timer = { after_s: 3_600, from: "sending" };
+  server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", timer });
+  const client = await connect(await open({ previews: false }));
+  await until("the message", () => client.direct(ANA).log.last);
+  const states = [];
+  client.on("connection", (state) => states.push(state));
+  t.mock.method(Date, "now", () => realNow() + 2 * HOUR_MS);
+  const text = () => client.excerpt(client.direct(ANA), client.direct(ANA).log.events).at(-1)?.text;
+  assert.equal(text(), "hello");
+  await until("a new connection", () => states.includes("online"));
+  assert.equal(text(), "hello");
+  assert.ok(client.clock.now() < realNow() + HOUR_MS);
+});
+
+test("a restart sends no mark for what another device has read", async (t) => {
+  const { connect, open, server, setRows } = await stage(t);
+  setRows(row({ last_seq: 2, read_seq: 2, unread: 0 }));
+  const first = await connect(await open({ previews: false }));
+  await until("the row", () => first.list().length > 0);
+  await first.stop();
+  const client = await connect(await open({ previews: false }));
+  await client.background();
+  assert.deepEqual(server.heardOf("dm:read"), []);
+});
+
 test("a group's late readers are fetched when it opens again", async (t) => {
   const { answers, connect, open, setRows } = await stage(t);
   const own = message(2, { sender_id: ME });
@@ -161,8 +189,10 @@ test("a group's late readers are fetched when it opens again", async (t) => {
 async function withCiphertext(t) {
   const world = await opened(t, [ENCRYPTED, ENCRYPTED], { welcome: { level: 19 } });
   const { answers, server } = world;
-  answers["conversation:keep"] = () => ({ type: "error", data: { code: "unavailable", retryable: true } });
-  const answer = () => (answers["conversation:keep"] = ({ unreadable }) => ok({ kept: { version: 1, unreadable: unreadable && [unreadable] } }));
+  answers["conversation:keep"] = () => ({ error: { code: "unavailable" } });
+  const answer = () =>
+    (answers["conversation:keep"] = ({ unreadable }) =>
+      ok({ kept: { version: 1, unreadable: unreadable && [unreadable] } }));
   return { ...world, answer, heard: (type) => server.heardOf(type).map((it) => it.data) };
 }
 
@@ -189,5 +219,8 @@ test("clearing a history reports its unreadable messages first", async (t) => {
   answer();
   await client.clear(conversation);
   await until("both", () => heard("conversation:keep").length === 2);
-  assert.deepEqual(heard("conversation:keep").map((it) => it.unreadable?.to_seq ?? it.change), [2, { cleared_seq: 2 }]);
+  assert.deepEqual(
+    heard("conversation:keep").map((it) => it.unreadable?.to_seq ?? it.change),
+    [2, { cleared_seq: 2 }],
+  );
 });

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { newUlid } from "../src/index.js";
 import english from "../src/texts/en.json" with { type: "json" };
 import { encryptionErrorOf, keysView, recoveryPage, signOutAdvice } from "../src/views/index.js";
-import { stage } from "./support/app.mjs";
+import { refusal, stage } from "./support/app.mjs";
 import { FakeEncryption, RECOVERY_KEY, refused } from "./support/encryption.mjs";
 import { until } from "./support/server.mjs";
 
@@ -97,6 +97,19 @@ test("a device without the key replaces it only after the user has said that it 
     [["restore"], [], ["replace"], ["restore"], ["restore"]],
   );
   assert.deepEqual(actionsOf("used", "removed"), ["replace"]);
+});
+
+test("a secret that no longer opens the backup brings a warning before a sign-out", async (t) => {
+  const { keys } = await device(t, { hasSuppliedSecret: true, hasWrongSecret: true, key: RECOVERY_KEY });
+  assert.ok(signOutAdvice(await keys.reload()));
+});
+
+test("with tokens that lack iat, No ends the known sign-ins and replaces the key", async (t) => {
+  const { it, keys } = await device(t, { rejectReplacement: async () => "a new key" });
+
+  it.answers["session:sign_out"] = ({ scope }) => scope && refusal("forbidden");
+  assert.equal(await keys.answerReplacement("no"), "a new key");
+  assert.deepEqual(it.server.heardOf("session:sign_out").at(-1).data, { sign_in_id: "S1" });
 });
 
 test("at the limit of devices the cause is named, until one is removed", async (t) => {

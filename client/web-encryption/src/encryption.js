@@ -309,6 +309,11 @@ export class PortableEncryption {
     return this.#options.recoverySecret !== undefined;
   }
 
+  /** Whether the app's secret did not open the backup at the last attempt, so that a new device could not read it. */
+  get hasWrongSecret() {
+    return this.#attached?.secret?.isOfAnother ?? false;
+  }
+
   /** Whether the user's backup was made with a recovery key, as before the app began to supply a secret. */
   async hasRecoveryKey() {
     return this.#parts.recovery.hasRecoveryKey();

@@ -262,7 +262,7 @@ test("a sign-out finishes the backup, or reports that it could not", async (t) =
   }
 });
 
-test("a secret that the app has lost is noticed within a week, and the backup moves to the new one", async (t) => {
+test("a secret that the app has lost is reported within a week, and the backup moves only on its word", async (t) => {
   const [stage, pass] = [await open(t), clock(t)];
   let secret = randomBytes(32);
   const recoverySecret = () => secret;
@@ -275,8 +275,11 @@ test("a secret that the app has lost is noticed within a week, and the backup mo
 
   secret = randomBytes(32);
   pass(7 * 86_400_000);
-  await stage.app("bea", { recoverySecret, profile: phone.profile });
-  await eventually("the new backup", () => stage.backups.get("bea").body !== body);
+  const later = await stage.app("bea", { recoverySecret, profile: phone.profile });
+  assert.equal((await failure(later)).code, "wrong_recovery_key");
+  assert.deepEqual([later.encryption.hasWrongSecret, stage.backups.get("bea").body], [true, body]);
+  await later.encryption.replaceSuppliedSecret();
+  assert.equal(later.encryption.hasWrongSecret, false);
   await reads(await stage.app("bea", { recoverySecret }), message, "history");
 });
 
@@ -408,19 +411,24 @@ test("a backup that was erased or made unreadable elsewhere is asked about, also
   }
 });
 
-test("a header without its earlier backups does not move the backup back to a stolen secret", async (t) => {
-  const [stage, pass, secrets] = [await open(t), clock(t), [randomBytes(32)]];
-  const phone = await stage.app("bea", { recoverySecret: () => secrets });
-  await usesBackup(phone);
-  secrets.unshift(randomBytes(32));
-  await phone.encryption.replaceSuppliedSecret();
+test("a header cannot make a recovery key pass as supplied, or date a replacement back", async (t) => {
+  const [stage, pass] = [await open(t), clock(t)];
+  const key = await (await stage.app("bea")).encryption.createBackup();
+  const change = (fields) => {
+    const backup = stage.backups.get("bea");
+    backup.body = JSON.stringify({ ...JSON.parse(backup.body), ...fields });
+  };
+  const madeAtMs = Date.now();
+  change({ supplied: true });
+  pass(28 * 86_400_000);
+  const phone = await stage.app("bea");
+  await phone.encryption.restoreBackup(key);
+  assert.equal(await phone.encryption.hasRecoveryKey(), true);
   await phone.close();
-  const body = JSON.stringify({ ...JSON.parse(stage.backups.get("bea").body), replaced: [] });
-  stage.backups.get("bea").body = body;
-  const lastCheck = () => phone.profile.records.get("secret-check");
-  const before = lastCheck();
-  pass(8 * 86_400_000);
-  await stage.app("bea", { recoverySecret: () => secrets[1], profile: phone.profile });
-  await eventually("the check", () => lastCheck() !== before);
-  assert.equal(stage.backups.get("bea").body, body);
+
+  await (await stage.app("bea")).encryption.createBackup();
+  change({ at_ms: madeAtMs });
+  const { encryption } = await stage.app("bea", { profile: phone.profile });
+  const { atMs } = await eventually("the question", () => encryption.backupReplacement());
+  assert.ok(atMs >= madeAtMs + 28 * 86_400_000);
 });

@@ -192,15 +192,20 @@ impl Steps<'_> {
             }
         }
         // A blocked user's keys are discarded, so the report would reveal the block.
-        if range.state == Readability::Unreadable {
-            let read = BlocksRead { user, after: other.to_u128().checked_sub(1).map(UserId::from_u128), limit: 1 };
-            if self.ask(Key::User(user), read).await?.users == [other] {
-                return Ok(None);
-            }
+        if range.state == Readability::Unreadable && self.blocks(user, other).await? {
+            return Ok(None);
+        }
+        if range.state != Readability::Readable && self.blocks(other, user).await? {
+            return Ok(Some(range));
         }
         let unchanged = Keep::new(other, conversation, KeptChange::default());
         self.keep_in_row(Keep { unreadable: Some(range), ..unchanged }).await?;
         Ok(Some(range))
+    }
+
+    async fn blocks(&self, user: UserId, other: UserId) -> Result<bool, Failure> {
+        let read = BlocksRead { user, after: other.to_u128().checked_sub(1).map(UserId::from_u128), limit: 1 };
+        Ok(self.ask(Key::User(user), read).await?.users == [other])
     }
 
     /// The inbox row appears only after the first event is fanned out, so for a member this waits for the row.

@@ -123,7 +123,11 @@ class Provider {
       this.#show("loading");
       try {
         await visit?.close();
-        await (open ?? (account && (await Session.open(account, () => {}))))?.wipe();
+        if (await (open ?? (account && (await Session.open(account, () => {}))))?.wipe())
+          this.#report({
+            code: "backup_unfinished",
+            message: "the user has signed out before the backup had all keys",
+          });
         if (isEcho) return dropTabCaches(undefined);
         // An app with its own client also owns its storage.
         if (this.options.client) return;

@@ -118,15 +118,16 @@ export class Session {
     this.encryption?.close();
   }
 
-  /** Removes the user's data from this browser. */
+  /** Removes the user's data from this browser. Resolves with whether keys are lost that the backup did not have yet. */
   async wipe() {
     const { client } = this;
     forgetTabDrafts(client);
     // What was written a moment ago still goes out.
     if (client.state === "online") await client.background({ timeoutMs: LAST_SEND_MS });
     // The server must forget a device with keys, or others would go on encrypting for it.
-    await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
+    const result = await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
     browserStorage.removeItem(encryptionFlag(client.userId));
     forgetAccount(client.userId);
+    return Boolean(result?.isBackupUnfinished);
   }
 }

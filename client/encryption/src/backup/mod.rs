@@ -61,8 +61,7 @@ impl Encryption {
             return Ok(());
         }
         let key = self.key.for_secrets().seal(key, backup.as_bytes());
-        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2, accepted_recovery_id = NULL, \
-                   supplied_recovery_id = iif(backup_id = ?1, supplied_recovery_id, NULL)";
+        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2, accepted_recovery_id = NULL";
         transaction.execute(put, (backup, key))?;
         transaction.execute("UPDATE encryption_inbound SET is_backed_up = 0 WHERE is_backed_up <> 3", [])?;
         transaction.commit()?;

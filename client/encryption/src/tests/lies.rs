@@ -235,7 +235,16 @@ fn a_verification_in_a_released_database_verifies_the_device() {
     ana.store.connection().execute_batch(tables_of_6).unwrap();
     for (table, columns) in [
         ("devices", &["is_recovery", "was_never_listed"][..]),
-        ("account", &["former_recovery_key", "former_backup_id", "accepted_recovery_id", "supplied_recovery_id"]),
+        (
+            "account",
+            &[
+                "former_recovery_key",
+                "former_backup_id",
+                "accepted_recovery_id",
+                "supplied_backup_id",
+                "backup_seen_at_ms",
+            ],
+        ),
         ("queue", &["holds_up", "gives"]),
         ("inbound", &["is_restored", "is_unused"]),
         ("missing", &["is_older", "is_held", "is_found"]),

@@ -19,6 +19,8 @@ use ulid::Ulid;
 use super::{Client, ClientError};
 use crate::{clock::now_ms, driver::Request};
 
+const REPLIES_EXAMINED: u32 = 500;
+
 impl Client {
     fn enqueue(
         &self,
@@ -377,16 +379,17 @@ impl Client {
         self.keep(conversation, KeptChange { cleared_seq: Some(newest), ..KeptChange::default() })
     }
 
-    /// Marks all stored replies in this message's thread as read. `first` is as for [`replies`](Self::replies).
+    /// Marks this message's thread as read up to the newest reply that this device can read, but not past an unreadable one
+    /// with a timer. `first` is as for [`replies`](Self::replies).
     ///
     /// # Errors
     /// If the message is not on this device, or as for [`send`](Self::send).
     pub fn see_thread(&self, first: MessageId) -> Result<(), ClientError> {
         let first = self.message(first)?.ok_or(ClientError::NotHere("there is no such message"))?;
-        let last = match first.replies {
-            Some(replies) => Some(replies.last_seq),
-            None => self.replies(first.id, None, 1)?.first().and_then(|reply| reply.seq),
-        };
+        let (readable, others): (Vec<_>, Vec<_>) = (self.replies(first.id, None, REPLIES_EXAMINED)?.into_iter())
+            .partition(|it| matches!(it.decrypt_state, DecryptState::NotEncrypted | DecryptState::Decrypted));
+        let stop = others.iter().filter(|it| it.timer.is_some()).filter_map(|it| it.seq).min();
+        let last = readable.iter().filter_map(|it| it.seq).filter(|seq| stop.is_none_or(|stop| *seq < stop)).max();
         let Some((thread_seq, read_seq)) = self.read(|reads| reads.thread_seq(first.id))?.zip(last) else {
             return Ok(());
         };

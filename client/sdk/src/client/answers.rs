@@ -2,11 +2,14 @@
 //! decision has counted.
 
 use tertulia_client_store::MessageId;
-use tertulia_shard_map::{ConversationId, EventId};
+use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_wire::client::{Command, DecideApproval, RetryAnswer, StopAnswer};
 use ulid::Ulid;
 
 use super::{Client, ClientError};
+
+/// Without a `seen_seq`, a command would mark all earlier messages as read.
+const NOTHING_SEEN: Option<Seq> = Some(Seq::ZERO);
 
 impl Client {
     /// Asks the writers to end their answers to a [question](crate::StreamedMessage::question). The server does not
@@ -41,13 +44,13 @@ impl Client {
     /// If there is no connection, or the answer is waiting for an approval.
     pub fn retry_answer(&self, id: MessageId) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
-        let (temp_id, seen_seq) = (Ulid::generate().to_string(), self.message(id)?.and_then(|it| it.seq));
+        let (temp_id, seen_seq) = (Ulid::generate().to_string(), NOTHING_SEEN);
         self.call(Command::RetryAnswer(RetryAnswer { conversation_id, message_id, temp_id, seen_seq })).map(drop)
     }
 
     fn denial(&self, id: MessageId, approval_id: &str) -> Result<DecideApproval, ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
-        let (temp_id, seen_seq) = (Ulid::generate().to_string(), self.message(id)?.and_then(|it| it.seq));
+        let (temp_id, seen_seq) = (Ulid::generate().to_string(), NOTHING_SEEN);
         let approval_id = approval_id.to_owned();
         let denial = DecideApproval { conversation_id, message_id, temp_id, approval_id, approved: false, seen_seq };
         denial.validate().map_err(ClientError::Refused)?;

@@ -234,6 +234,7 @@ impl Encrypter {
                 if !self.is_backing_up {
                     self.encryption.not_backed_up(store.connection())?;
                 }
+                self.encryption.note_backup_seen(store.connection(), now_ms)?;
                 self.recovery.progress.header = body;
                 self.recovery.seek(self.encryption.missing_sessions(store.connection(), None)?);
             }
@@ -285,18 +286,31 @@ impl Encrypter {
     }
 
     fn collect(&mut self, page: &MessagePage, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
+        let Some(mut device) = self.recovery.progress.device.take() else { return Ok(()) };
+        let up_to = self.collect_for(&mut device, page, store, now_ms);
         let progress = &mut self.recovery.progress;
-        let Some(device) = &mut progress.device else { return Ok(()) };
-        let Received { up_to, changes, .. } =
-            self.encryption.collect(store.connection(), device, &page.messages, now_ms)?;
-        progress.has_read = true;
-        if let Some(up_to) = up_to.filter(|it| *it > progress.taken) {
+        progress.device = Some(device);
+        if let Some(up_to) = up_to?.filter(|it| *it > progress.taken) {
             progress.taken = up_to;
             progress.is_collected &= !page.has_more;
-            self.is_decrypt_due = true;
         }
-        self.announce(changes);
+        progress.has_read = true;
         Ok(())
+    }
+
+    /// Takes the sessions in a page of a recovery device's queue. Returns how far it has come.
+    pub fn collect_for(
+        &mut self,
+        device: &mut RecoveryDevice,
+        page: &MessagePage,
+        store: &mut Store,
+        now_ms: i64,
+    ) -> Result<Option<QueuePosition>, EncryptionError> {
+        let Received { up_to, changes, .. } =
+            self.encryption.collect(store.connection(), device, &page.messages, now_ms)?;
+        self.is_decrypt_due |= up_to.is_some();
+        self.announce(changes);
+        Ok(up_to)
     }
 
     pub(super) fn abandon_backup(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
@@ -320,7 +334,7 @@ impl Encrypter {
         }
         self.use_backup(backup, store)?;
         if backup.header.supplied {
-            self.encryption.note_supplied(store.connection(), &backup.header.to_body())?;
+            self.encryption.note_supplied(store.connection())?;
         }
         Ok(())
     }

@@ -81,8 +81,8 @@ pub enum TaskResult {
 pub enum BackupSecret {
     /// A new key for the user.
     RecoveryKey,
-    /// The app's. The backup is made only if the server still has the header `replaced`.
-    Supplied { secret: RecoveryKey, replaced: Option<String> },
+    /// The app's. The backup is made only if the server still has the header `replaced`, which `known` may open.
+    Supplied { secret: RecoveryKey, replaced: Option<String>, known: Option<EntryKey> },
 }
 
 /// A restore of the backup in progress.
@@ -247,9 +247,9 @@ async fn begin_backup(
     known: Option<EntryKey>,
 ) -> Result<(RecoveryKey, NewBackup, Option<Vec<DeviceKeys>>), RestError> {
     let is_supplied = matches!(secret, BackupSecret::Supplied { .. });
-    let (recovery, replaced) = match secret {
-        BackupSecret::RecoveryKey => (RecoveryKey::random(), server.backup().await?),
-        BackupSecret::Supplied { secret, replaced } => (secret, replaced),
+    let (recovery, replaced, known) = match secret {
+        BackupSecret::RecoveryKey => (RecoveryKey::random(), server.backup().await?, known),
+        BackupSecret::Supplied { secret, replaced, known: given } => (secret, replaced, given.or(known)),
     };
     let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };
     let mut backup = match replaced.as_ref().and_then(|body| BackupHeader::from_body(body).ok()) {

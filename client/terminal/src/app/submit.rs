@@ -69,7 +69,10 @@ impl App {
                 let (conversation, peer) = (thread.id, thread.peer);
                 effects.push(Effect::Send { conversation, peer, text, reply_to });
                 (thread.composer, thread.intent) = (Composer::default(), Intent::New);
-                (thread.scroll, thread.new_from) = (Scroll::Bottom, None);
+                // Sending keeps the user's place among unread messages.
+                if thread.scroll == Scroll::Bottom || thread.summary.as_ref().is_none_or(|it| it.unread == 0) {
+                    (thread.scroll, thread.new_from) = (Scroll::Bottom, None);
+                }
                 effects.extend(thread.keep_draft());
             }
         }

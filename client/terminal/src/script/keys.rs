@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_client::{Client, ClientError, DeviceState, UserId};
+use tertulia_client::{Client, ClientError, DeviceRemoval, DeviceState, UserId};
 
 use super::{KEPT, Misuse, POLL_INTERVAL, ScriptSession, next, print_json, print_line, words, zone};
 use crate::{
@@ -107,7 +107,9 @@ fn remove(session: &ScriptSession, arguments: &KeysRemoveArgs) -> anyhow::Result
     let client = session.client();
     let is_own = client.devices(client.user())?.iter().any(|it| it.address.device == arguments.device);
     anyhow::ensure!(is_own, "you have no other device with this id");
-    client.forget_device(arguments.device)?;
+    if client.remove_device(arguments.device)? != DeviceRemoval::SignedOut {
+        eprintln!("tertulia: its keys are removed, but it may still be able to sign in as a new device");
+    }
     Ok(flush_statements(session, arguments.wait))
 }
 

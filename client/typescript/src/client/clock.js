@@ -2,6 +2,11 @@
 
 import { monotonicMs } from "../environment.js";
 
+/** A wall clock that runs so far ahead of the monotonic one has jumped. */
+const JUMP_MS = 30_000;
+/** How long a jump is ignored, so that a new connection can bring the server's time. */
+const DOUBT_MS = 5_000;
+
 export class Clock {
   #key;
   #store;
@@ -9,12 +14,17 @@ export class Clock {
   #offsetMs = null;
   /** The last result of `now`, and the monotonic time then. */
   #last = { atMs: 0, monotonicMs: 0 };
+  #askServer;
+  /** In monotonic time. @type {number | null} */
+  #doubtsUntilMs = null;
 
   /**
    * @param {string} userKey
    * @param {import("../storage/store.js").Store | null} store
+   * @param {() => boolean} [askServer] replaces the connection, and returns whether there is one
    */
-  constructor(userKey, store) {
+  constructor(userKey, store, askServer = () => false) {
+    this.#askServer = askServer;
     this.#key = `tertulia.clock.${userKey}`;
     this.#store = store;
   }
@@ -23,8 +33,11 @@ export class Clock {
   now() {
     if (this.#offsetMs === null) return Date.now();
     const steadyMs = this.#last.atMs + monotonicMs() - this.#last.monotonicMs;
-    // The monotonic time may stand still while the device sleeps.
-    this.#set(Math.max(steadyMs, Date.now() + this.#offsetMs));
+    // After a jump, either the device has slept while its monotonic time stood still, or its clock was set.
+    const wallMs = Date.now() + this.#offsetMs;
+    if (wallMs - steadyMs <= JUMP_MS) this.#doubtsUntilMs = null;
+    else this.#doubtsUntilMs ??= monotonicMs() + (this.#askServer() ? DOUBT_MS : 0);
+    this.#set(monotonicMs() < (this.#doubtsUntilMs ?? 0) ? steadyMs : Math.max(steadyMs, wallMs));
     return Math.floor(this.#last.atMs);
   }
 

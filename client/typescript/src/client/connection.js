@@ -133,6 +133,12 @@ export class Connection {
     this.#open();
   }
 
+  /** Replaces the connection in a moment. Returns whether there is one. */
+  replace() {
+    if (this.isOnline) this.#timers.set("replace", 0, () => this.#lost());
+    return this.isOnline;
+  }
+
   /** Asks whether the link still lives; a dead one is dropped within seconds. */
   probe() {
     if (this.#state !== "online" || this.#probing) return;

@@ -110,7 +110,7 @@ export class Core {
     this.stores = [store, cacheStore];
     this.cacheStore = options.cache === null ? null : cacheStore;
     this.features = new Features(key, this.cacheStore);
-    this.clock = new Clock(key, this.cacheStore);
+    this.clock = new Clock(key, this.cacheStore, () => this.connection.replace());
     /** @type {Connection} */
     const connection = new Connection({
       url: endpointOf(options.url),

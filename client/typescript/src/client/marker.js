@@ -59,6 +59,7 @@ export class Marker {
   read(conversation, seq) {
     if (!conversation.isMember) return;
     const { id, kind } = conversation;
+    conversation.markedSeq = Math.max(conversation.markedSeq, seq);
     if (kind === "large_group" && !this.#largeGroups.has(id)) this.#largeGroups.set(id, -Infinity);
     this.#marks.read(id, this.#sendableSeq(conversation, seq));
     this.#endHeldPause();
@@ -77,8 +78,8 @@ export class Marker {
   /** What an earlier life saw and could not tell any more. */
   restored(/** @type {Conversation} */ conversation) {
     this.#marks.known(conversation.id, conversation.told);
-    const { readSeq, log } = conversation;
-    if (readSeq > conversation.told.readSeq) this.#marks.read(conversation.id, this.#sendableSeq(conversation, readSeq));
+    const { id, markedSeq, readSeq, log } = conversation;
+    if (markedSeq > conversation.told.readSeq) this.#marks.read(id, this.#sendableSeq(conversation, markedSeq));
     if (log.lastSeq > Math.max(conversation.told.deliveredSeq, readSeq)) this.delivered(conversation, log.lastSeq);
   }
 

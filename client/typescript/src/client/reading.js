@@ -34,7 +34,12 @@ export class Reading {
     if (!conversation || reached?.conversation_id !== conversation.id) return;
     const seen = this.#note(conversation, shown, conversation.readSeq);
     // The screen reports again, with what it shows by then.
-    this.#advance(conversation, reached.seq, (message) => seen.has(message.id), () => this.#core.changed());
+    this.#advance(
+      conversation,
+      reached.seq,
+      (message) => seen.has(message.id),
+      () => this.#core.changed(),
+    );
   }
 
   /** For a program without a screen, which has seen what it holds. */

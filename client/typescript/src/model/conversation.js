@@ -26,7 +26,7 @@ const GROUP_KINDS = ["created", "renamed", "joined", "left", "role_changed"];
 const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
-  ...["readNo", "newestNo", "readSeq", "others", "told", "role", "follows"],
+  ...["readNo", "newestNo", "readSeq", "markedSeq", "others", "told", "role", "follows"],
   ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"],
 ]);
 
@@ -100,6 +100,8 @@ export class Conversation {
     this.others = { deliveredSeq: 0, readSeq: 0 };
     /** Up to here all events are this user's own, or told to be read. */
     this.settledSeq = 0;
+    /** How far this device has marked it as read. `readSeq` also follows the user's other devices. */
+    this.markedSeq = 0;
     /** What the server was told of this user's own watermarks. */
     this.told = { deliveredSeq: 0, readSeq: 0 };
     /** @type {Map<string, Member> | null} of a group that was looked at, by user id; `null` while not asked */
@@ -326,7 +328,7 @@ export class Conversation {
     this.settings = defaultSettings();
     this.settingsSeq = 0;
     this.keptByServer = defaultKept();
-    this.readNo = this.newestNo = this.readSeq = 0;
+    this.readNo = this.newestNo = this.readSeq = this.markedSeq = 0;
     this.others = { deliveredSeq: 0, readSeq: 0 };
     this.told = { deliveredSeq: 0, readSeq: 0 };
     this.members = null;
@@ -492,7 +494,7 @@ export class Conversation {
   }
 
   restore(/** @type {ConversationSnapshot} */ { parts, fields }) {
-    Object.assign(this, { sinceSeq: 1 }, fields);
+    Object.assign(this, { sinceSeq: 1, markedSeq: fields.readSeq }, fields);
     // What an earlier version has kept lacks the newer settings.
     this.settings = { ...defaultSettings(), ...this.settings };
     this.keptByServer = { ...defaultKept(), ...this.keptByServer };

@@ -1,6 +1,7 @@
 // The user's one list of devices, what removing one does, and the notices of new ones. A text is named by its key in the section
 // `encryption`.
 
+import { asError } from "../errors.js";
 import { timeOfUlid } from "../model/ids.js";
 import { withoutControls } from "../text/index.js";
 
@@ -78,6 +79,24 @@ export function removalOf(/** @type {OwnDevice} */ { signIn, refreshPasses }) {
 }
 
 /**
+ * Resolves with whether all other sign-ins have ended. That takes tokens with `iat`. Without it, only the known ones end.
+ * @param {Client} client
+ * @param {KeysEncryption} encryption
+ */
+export async function signOutOthers(client, encryption) {
+  try {
+    await client.signOut("others");
+    return true;
+  } catch (error) {
+    if (asError(error).code !== "forbidden") throw error;
+  }
+  const known = [...(await client.sessions()), ...((await encryption.devices.signIns?.())?.values() ?? [])];
+  for (const id of new Set(known.filter((it) => !it.current).map((it) => it.sign_in_id)))
+    await client.request("session:sign_out", { sign_in_id: id });
+  return false;
+}
+
+/**
  * Ends a device's sign-in, and then removes all keys that were published with it. In the other order it could publish new ones.
  * @param {Client} client
  * @param {KeysEncryption} encryption
@@ -90,13 +109,13 @@ export async function removeDevice(client, encryption, which, { signsOutOthers =
   const device = (await ownDevices(client, encryption)).find((it) => it.id === id) ?? listed;
   const signInId = device?.signIn?.current === false ? device.signIn.sign_in_id : null;
   if (signInId) await client.request("session:sign_out", { sign_in_id: signInId });
-  if (signsOutOthers) await client.signOut("others");
+  const signedOutOthers = signsOutOthers && (await signOutOthers(client, encryption));
   const deviceId = device?.kind === "signIn" ? null : id;
   const ids = new Set(deviceId ? [deviceId] : []);
   for (const [other, signIn] of (signInId && (await encryption.devices.signIns?.())) || [])
     if (signIn.sign_in_id === signInId && other !== encryption.deviceId) ids.add(other);
   for (const it of ids) await encryption.devices.forget(it);
-  return { deviceId, signInId, signedOutOthers: signsOutOthers, refreshPasses: device?.refreshPasses ?? false };
+  return { deviceId, signInId, signedOutOthers, refreshPasses: device?.refreshPasses ?? false };
 }
 
 /**

@@ -15,6 +15,7 @@ import { select } from "./view.js";
  * The calls of `tertulia-web-encryption` that the view needs.
  * @typedef {{
  *   hasSuppliedSecret: boolean,
+ *   hasWrongSecret?: boolean,
  *   hasBackup(): Promise<boolean>,
  *   hasRecoveryKey(): Promise<boolean>,
  *   notInBackup(): Promise<number | null>,
@@ -117,7 +118,7 @@ function newKeysView(client, encryption) {
   async function fetchRecovery() {
     const isUsed = (await encryption.notInBackup()) !== null;
     const isSupplied = encryption.hasSuppliedSecret && !(await encryption.hasRecoveryKey().catch(() => false));
-    if (isSupplied) return isUsed ? "supplied" : "awaited";
+    if (isSupplied) return isUsed && !encryption.hasWrongSecret ? "supplied" : "awaited";
     if (isUsed) return "used";
     return (await encryption.hasBackup()) ? "locked" : "none";
   }
@@ -195,8 +196,8 @@ function newKeysView(client, encryption) {
   /** Also those that no list shows. */
   async function signOutOthers() {
     const refreshPasses = [...((await encryption.devices.signIns?.())?.values() ?? [])].some((it) => it.refresh_passes);
-    await client.signOut("others");
-    announce({ deviceId: null, signInId: null, signedOutOthers: true, refreshPasses });
+    const signedOutOthers = await devices.signOutOthers(client, encryption);
+    announce({ deviceId: null, signInId: null, signedOutOthers, refreshPasses });
   }
 
   /** The listener can have the app's back end revoke refresh tokens. Returns what ends it. */

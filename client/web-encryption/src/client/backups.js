@@ -8,7 +8,7 @@ import { entryKeyInUse, restore, settle, toBeBackedUp } from "../rules/backup.js
 import { missingOf } from "../rules/inbound.js";
 import { due } from "../rules/missing.js";
 import { isDirect } from "../rules/recipients.js";
-import { isRecoveryRemoved, leaveBackup, removeRecovery, switchBackup } from "../rules/recovery.js";
+import { isRecoveryRemoved, leaveBackup, noteSeen, removeRecovery, switchBackup } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
 /** @typedef {import("../crypto/recovery.js").Header} Header */
@@ -65,7 +65,7 @@ export class Backups {
    * @param {Header} header
    * @param {EntryKey} entryKey
    */
-  async restore(header, entryKey) {
+  async restore(header, entryKey, { isSupplied = false } = {}) {
     const { server, vault } = this.#parts;
     const [keys, stored] = [await withOlderKeys(header, entryKey), new Set()];
     let [count, after] = [0, /** @type {string | undefined} */ (undefined)];
@@ -79,7 +79,7 @@ export class Backups {
     }
     // A backup that was opened with an older recovery key is not written to.
     if (entryKey.backup !== header.salt) return count;
-    const details = { stored, isSupplied: header.supplied };
+    const details = { stored, isSupplied };
     await vault.store.exclusive("network", () => vault.transact((tx) => switchBackup(tx, entryKey, details)));
     return count;
   }
@@ -158,7 +158,10 @@ export class Backups {
     this.#isChecked = true;
     if (!entryKey) return null;
     if (header?.salt !== entryKey.backup) return this.abandon();
-    return (await this.#parts.vault.transact(isRecoveryRemoved)) ? this.abandon() : { body, header, entryKey };
+    if (await this.#parts.vault.transact(isRecoveryRemoved)) return this.abandon();
+    // A full disk must not keep the backup from being read.
+    await this.#parts.vault.transact(noteSeen).catch(() => {});
+    return { body, header, entryKey };
   }
 
   /**

@@ -6,7 +6,7 @@ import { codeOf, refused } from "../errors.js";
 import { signedUpload } from "../rules/account.js";
 import { notInBackup } from "../rules/backup.js";
 import { backupOf } from "../rules/inbound.js";
-import { approveRecovery, formerBackupOf, recoveryAccount } from "../rules/recovery.js";
+import { approveRecovery, formerBackupOf, lastSeenOf, recoveryAccount } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
@@ -75,7 +75,10 @@ export class Recovery {
     // Whoever has replaced it may have erased theirs since.
     const body = (await this.#parts.server.backup()) ?? "";
     const id = await recoveryDeviceId(body);
-    return id === former.accepted ? null : { id, atMs: Math.min(readHeader(body)?.at_ms ?? Infinity, Date.now()) };
+    // The header's time is only a claim, and could be that of the user's own key.
+    const { atMs: seenAtMs } = await this.#parts.vault.transact(lastSeenOf);
+    const atMs = Math.min(Math.max(readHeader(body)?.at_ms ?? Infinity, seenAtMs), Date.now());
+    return id === former.accepted ? null : { id, atMs };
   }
 
   /** Letters may wait for the recovery device. */
@@ -111,15 +114,19 @@ export class Recovery {
     await starting;
   }
 
-  /** Resolves with the number of sessions that were new. */
-  async restore(/** @type {Bytes} */ secret) {
+  /**
+   * Resolves with the number of sessions that were new.
+   * @param {Bytes} secret
+   * @param {{ isSupplied?: boolean }} [source] of the secret. The header names it too, but the server can change that
+   */
+  async restore(secret, source) {
     const body = await this.#parts.server.backup();
     if (body === null) throw refused("not_found", "there is no backup");
     const header = readHeader(body);
     if (!header) throw refused("too_new", "the backup cannot be read");
     const entryKey = await entryKeyOf(header, secret);
     if (!entryKey) throw refused("wrong_recovery_key", "the recovery key belongs to another backup");
-    return (await this.#backups.restore(header, entryKey)) + (await this.#begin());
+    return (await this.#backups.restore(header, entryKey, source)) + (await this.#begin());
   }
 
   /** The backup is in use by now, so a failure is left to the background work. */

@@ -24,9 +24,8 @@ const CHECK_EVERY_MS = 7 * 24 * 60 * 60_000;
 /** The errors which show that somebody else has made the server's backup, or has ended this device's. */
 const OF_ANOTHER = ["wrong_recovery_key", "too_new", "secret_replaced"];
 
-/** When this device last checked the app's secret, and the header that it opened. */
-const checkOf = (/** @type {import("../rules/records.js").Transaction} */ tx) =>
-  tx.record("secret-check", /** @type {{ atMs: number, body?: string }} */ ({ atMs: 0 }));
+/** When the app's secret last opened the backup in use. */
+const checkOf = (/** @type {import("../rules/records.js").Transaction} */ tx) => tx.record("secret-check", { atMs: 0 });
 
 export class SuppliedSecret {
   #parts;
@@ -69,7 +68,7 @@ export class SuppliedSecret {
     if (this.#isBusy || (backup && (isChecked || !backup.isSupplied))) return;
     this.#isBusy = true;
     this.attempt = (backup ? this.#check() : this.#apply({ replace: false }))
-      .catch((error) => this.#isStopped || this.#failed(error))
+      .catch((error) => (this.#isStopped ? undefined : this.#failed(error)))
       .then(() => this.#pause());
   }
 
@@ -81,24 +80,15 @@ export class SuppliedSecret {
     if (await vault.transact(formerBackupOf).catch(() => null)) notices.emit("backup", "replaced");
   }
 
-  /** If the app has lost the secret and made another, this device's key is the last way to move the backup to that one. */
+  /** It changes nothing: a secret can also be wrong once, as when a cookie is another account's. */
   async #check() {
-    const secrets = await this.#secrets({ replace: false, check: true });
-    const inUse = secrets.length > 0 && (await this.#parts.backups.inUse());
-    const { body } = await this.#parts.vault.transact(checkOf);
-    // A keychain that lags behind has the secret of an earlier backup. Only the header lists those, so it must be unchanged.
-    if (inUse && inUse.body === (body ?? inUse.body) && !(await entryKeyOf(inUse.header, secrets[0])))
-      await this.#start(secrets[0], inUse);
-    await this.#noteChecked();
-  }
-
-  async #noteChecked() {
-    const inUse = await this.#parts.backups.inUse();
-    await this.#parts.vault.transact(async (tx) => {
-      const check = await checkOf(tx);
-      check.atMs = tx.nowMs;
-      if (readHeader(check.body ?? "")?.salt !== inUse?.header.salt) check.body = inUse?.body;
-    });
+    const [secret, ...earlier] = await this.#secrets({ replace: false, check: true });
+    const inUse = secret && (await this.#parts.backups.inUse());
+    // A keychain that lags behind has the secret of an earlier backup, and that opens older entries.
+    const keys = inUse ? await Promise.all([secret, ...earlier].map((it) => entryKeyOf(inUse.header, it))) : [];
+    if (inUse && !keys.some(Boolean))
+      throw refused("wrong_recovery_key", "the supplied secret no longer opens the backup: call replaceSuppliedSecret");
+    await this.#succeeded();
   }
 
   /** Also after a success, so that a server which keeps losing the backup causes no stream of questions. */
@@ -151,7 +141,9 @@ export class SuppliedSecret {
   async #succeeded() {
     this.isOfAnother = false;
     this.#parts.done();
-    await this.#noteChecked().catch((error) => this.#parts.notices.failed(error));
+    await this.#parts.vault
+      .transact(async (tx) => void ((await checkOf(tx)).atMs = tx.nowMs))
+      .catch((error) => this.#parts.notices.failed(error));
   }
 
   /** @param {Parameters<RecoverySecret>[0]} request */
@@ -194,7 +186,7 @@ export class SuppliedSecret {
       entryKeyOf(header, secret).then((it) => (it?.backup === header.salt ? it : null));
     let entryKey = await keyOf(current);
     if (entryKey && backups.broken !== header.salt) {
-      if (!inUse) await recovery.restore(current);
+      if (!inUse) await recovery.restore(current, { isSupplied: true });
       await this.#refuseIfRetired(current, header.salt);
       return false;
     }
@@ -205,7 +197,7 @@ export class SuppliedSecret {
       throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
     }
     await this.#start(current, { body, entryKey });
-    if (!inUse) await recovery.restore(current);
+    if (!inUse) await recovery.restore(current, { isSupplied: true });
     return true;
   }
 

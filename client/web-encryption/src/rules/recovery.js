@@ -5,12 +5,14 @@
 import { recoveryDeviceId, recoveryKeys } from "../crypto/recovery.js";
 import { entryKeyInUse, offerAll, useBackup } from "./backup.js";
 import { backupOf } from "./inbound.js";
-import { contactOf } from "./records.js";
+import { contactOf, isWithin } from "./records.js";
 import { approvedBy, isRemoved, signStatement } from "./statements.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
 /** A backup as the server has it, with its key. @typedef {{ body: string, entryKey: EntryKey }} OpenBackup */
+
+const SEEN_PRECISION_MS = 3_600_000;
 
 /**
  * @param {Transaction} tx
@@ -53,6 +55,14 @@ export const isRetired = async (tx, entryKey) =>
 /** The backup that was in use last, while none is. `accepted` is the recovery device of one that the user has made since. */
 export const formerBackupOf = (/** @type {Transaction} */ tx) =>
   tx.record("former-backup", /** @type {{ id: string, identityKey: string, accepted?: string } | null} */ (null));
+
+/** When this device last found the backup in use on the server. */
+export const lastSeenOf = (/** @type {Transaction} */ tx) => tx.record("backup-seen", { atMs: 0 });
+
+export async function noteSeen(/** @type {Transaction} */ tx) {
+  const seen = await lastSeenOf(tx);
+  if (!isWithin(tx, seen.atMs, SEEN_PRECISION_MS)) seen.atMs = tx.nowMs;
+}
 
 export async function acceptRecovery(/** @type {Transaction} */ tx, /** @type {string} */ id) {
   const former = await formerBackupOf(tx);

@@ -63,16 +63,24 @@ impl UnreadableRange {
 
     /// Applies this report to the stored ranges, which are ordered by `from_seq`. Doing so twice changes nothing.
     pub fn apply_to(&self, ranges: &mut Vec<Self>) {
-        let is_of_pair = |it: &mut Self| (it.reader_id, it.sender_id) == (self.reader_id, self.sender_id);
-        let mut of_pair = self.laid_over(&Vec::from_iter(ranges.extract_if(.., is_of_pair)));
+        let stored = Vec::from_iter(ranges.extract_if(.., |it| it.pair() == self.pair()));
+        ranges.extend(self.laid_over(&stored));
+        ranges.sort_unstable_by_key(|it| (it.from_seq, it.pair()));
         // Joining the oldest can show a readable message as unreadable. Dropping them would show the opposite.
-        while of_pair.len() > UNREADABLE_OF_PAIR_MAX {
-            let oldest = of_pair.remove(0);
-            of_pair[0] = Self { from_seq: oldest.from_seq, state: oldest.state.min(of_pair[0].state), ..of_pair[0] };
+        loop {
+            let places_of = |pair| Vec::from_iter((0..ranges.len()).filter(|place| ranges[*place].pair() == pair));
+            let most = ranges.iter().map(|it| places_of(it.pair())).max_by_key(Vec::len).unwrap_or_default();
+            let is_over = most.len() > UNREADABLE_OF_PAIR_MAX || ranges.len() > UNREADABLE_MAX;
+            let (true, &[oldest, next, ..]) = (is_over, &most[..]) else { break };
+            let next = ranges.remove(next);
+            ranges[oldest] =
+                Self { to_seq: next.to_seq, state: ranges[oldest].state.min(next.state), ..ranges[oldest] };
         }
-        ranges.extend(of_pair);
-        ranges.sort_unstable_by_key(|it| (it.from_seq, it.reader_id, it.sender_id));
         ranges.drain(..ranges.len().saturating_sub(UNREADABLE_MAX));
+    }
+
+    const fn pair(&self) -> (UserId, UserId) {
+        (self.reader_id, self.sender_id)
     }
 
     fn laid_over(&self, stored: &[Self]) -> Vec<Self> {
@@ -133,6 +141,13 @@ mod tests {
         assert_eq!((ranges.len(), ranges[0]), (1 + UNREADABLE_OF_PAIR_MAX, range(1, 1, 1, Unreadable)));
         assert!(many.into_iter().all(|report| ranges.iter().any(|it| it.covers(TARA, report.from_seq))));
         assert_eq!(after((1..200).map(|it| range(it, 1, 1, Unreadable))).len(), UNREADABLE_MAX);
+    }
+
+    #[test]
+    fn a_few_readers_together_displace_nobody() {
+        let many = (2..20).flat_map(|reader| (1..9).map(move |it| range(reader, 2 * it, 2 * it, Unreadable)));
+        let ranges = after([range(1, 1, 1, Unreadable)].into_iter().chain(many));
+        assert_eq!((ranges.len(), ranges[0]), (UNREADABLE_MAX, range(1, 1, 1, Unreadable)));
     }
 
     #[test]

@@ -113,7 +113,13 @@ fn the_bindings_have_every_call_of_the_rust_client() {
     /// The bindings have these under other names. Their records need no `content`, and `request` is generic.
     const OTHERWISE: [&str; 9] =
         ["content", "devices", "forget_device", "new", "placeholders", "report", "request", "set_stage", "user"];
-    let client = public_functions(&["sdk/src/client.rs", "sdk/src/client", "sdk/src/keys.rs"]);
+    let client = public_functions(&[
+        "sdk/src/client.rs",
+        "sdk/src/client",
+        "sdk/src/keys.rs",
+        "sdk/src/recovery.rs",
+        "sdk/src/removal.rs",
+    ]);
     let bindings = public_functions(&["bindings/src"]);
     assert_eq!(client.difference(&bindings).map(String::as_str).collect::<Vec<_>>(), OTHERWISE);
 }

@@ -78,14 +78,20 @@ async fn a_report_needs_two_members_and_reveals_no_block() {
     let mut ahead = range(&carl, tara.login.user);
     ahead["to_seq"] = 2.into();
     assert_eq!(carl.refused("PATCH", path, Some(json!({ "unreadable": ahead }))).await.1, "not_found");
-    let block = &format!("/v1/blocks/{}", tara.login.user);
-    for (method, expected) in [("PUT", Value::Null), ("DELETE", json!([range(&carl, tara.login.user)]))] {
-        carl.ask(method, block, None).await;
-        let is_listed = async || carl.ask("GET", "/v1/blocks", None).await["user_ids"] != json!([]);
-        becomes("the block", method == "PUT", is_listed).await;
-        carl.ask("PATCH", path, report(&carl, &tara)).await;
-        assert_eq!(of_tara().await, expected);
+    let reported = json!([range(&carl, tara.login.user)]);
+    for (blocker, blocked, carls_own) in [(&carl, &tara, Value::Null), (&tara, &carl, reported.clone())] {
+        for method in ["PUT", "DELETE"] {
+            blocker.ask(method, &format!("/v1/blocks/{}", blocked.login.user), None).await;
+            let is_listed = async || blocker.ask("GET", "/v1/blocks", None).await["user_ids"] != json!([]);
+            becomes("the block", method == "PUT", is_listed).await;
+            if method == "PUT" {
+                assert_eq!(carl.ask("PATCH", path, report(&carl, &tara)).await["kept"]["unreadable"], carls_own);
+                assert_eq!(of_tara().await, Value::Null);
+            }
+        }
     }
+    carl.ask("PATCH", path, report(&carl, &tara)).await;
+    assert_eq!(of_tara().await, reported);
     cluster.assert_no_errors();
 }
 
@@ -104,9 +110,9 @@ async fn a_supplied_secret_is_replaced_and_outlasts_its_loss_and_an_intruder() {
     carl.client.supply_secret(&second, std::slice::from_ref(&first)).unwrap();
     carl.shows(chat, &["hello"]).await;
     // A keychain that lags behind changes nothing, and then the app loses the secret.
-    for secret in [&first, &third] {
-        carl.client.supply_secret(secret, &[]).unwrap();
-    }
+    carl.client.supply_secret(&first, &[]).unwrap();
+    assert!(carl.client.supply_secret(&third, &[]).is_err(), "one wrong secret moves nothing");
+    carl.client.create_backup_with(&third).unwrap();
     let tablet = Phone::new(&cluster, "carl", "tablet").await;
     tablet.client.supply_secret(&third, &[]).unwrap();
     tablet.shows(chat, &["hello"]).await;
@@ -121,6 +127,25 @@ async fn a_supplied_secret_is_replaced_and_outlasts_its_loss_and_an_intruder() {
     let last = Phone::new(&cluster, "carl", "last").await;
     last.client.supply_secret(&fourth, &[]).unwrap();
     last.shows(chat, &["hello"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_under_a_stolen_secret_is_replaced_and_never_used() {
+    let cluster = cluster().await;
+    let [stolen, current] = [1, 2].map(|byte| RecoveryKey::from([byte; 32]));
+    let carl = Phone::new(&cluster, "carl", "phone").await;
+    let supply = || carl.client.supply_secret(&current, std::slice::from_ref(&stolen)).unwrap();
+    supply();
+    go_offline(&carl).await;
+    let thief = Phone::new(&cluster, "carl", "thief").await;
+    thief.client.create_backup_with(&stolen).unwrap();
+    go_offline(&thief).await;
+    carl.client.set_stage(Stage::Foreground);
+    eventually("the question", async || carl.client.backup_replacement().ok()?).await;
+    supply();
+    let tablet = Phone::new(&cluster, "carl", "tablet").await;
+    assert!(tablet.client.supply_secret(&stolen, &[]).is_err());
+    tablet.client.supply_secret(&current, &[]).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -216,10 +216,11 @@ export class Session {
 
   async #wipe() {
     this.#unsubscribe();
-    const { serverKnows } = await this.client.signOutAndWipe().catch(async (error) => {
+    const { serverKnows, isBackupUnfinished } = await this.client.signOutAndWipe().catch(async (error) => {
       if (!isCorrupt(error) || !(await destroyStorage(this.#props().storage?.name))) throw error;
-      return { serverKnows: false };
+      return { serverKnows: false, isBackupUnfinished: false };
     });
+    if (isBackupUnfinished) this.#report("The user has signed out before the backup had all keys");
     if (!serverKnows && this.alerts) this.#invalidateToken();
     await Promise.all([
       this.#unsent.clear(),

@@ -43,7 +43,8 @@ async function scroll(world, { device, chat } = pickScreen(world, withMessages(w
     world.tell(`${device.name} shows ${drawn.map((it) => it.text ?? `(${it.seq})`).join(" ")} in ${chat.name}`);
     checkTicks(world, device, chat, rows);
     // The screen stays for some frames, while rows are decrypted and fetched.
-    for (let frames = world.pick([0, 4, 4]); frames > 0; frames--) await sleep(FRAME_MS).then(() => world.show(device, chat, drawn));
+    for (let frames = world.pick([0, 4, 4]); frames > 0; frames--)
+      await sleep(FRAME_MS).then(() => world.show(device, chat, drawn));
   }
 }
 
