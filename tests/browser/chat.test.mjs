@@ -256,6 +256,18 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await badge.waitFor({ state: "hidden" });
   });
 
+  test("the list marks a failed message, also once a newer one has come", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context, {});
+    await bruno.call("PUT", `/v1/blocks/${ana.id}`);
+    await write(page, "Refused");
+    const mark = rowOf(page, "Bruno").locator('[data-state="failed"]');
+    await mark.waitFor();
+    await bruno.call("DELETE", `/v1/blocks/${ana.id}`);
+    await bruno.write(ana, "Newer");
+    await rowOf(page, "Bruno").getByText("Newer").waitFor();
+    assert.ok(await mark.isVisible());
+  });
+
   test("a redraw between scrolling up and the scroll event does not return to the end", async (context) => {
     const { page } = await ofAnaAndBruno(context, {}, (ana, bruno) =>
       ana.writeMany(bruno, 40, (number) => `Note ${number}.`),

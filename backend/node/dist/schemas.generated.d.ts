@@ -133,7 +133,7 @@ export type Continuation = {
 export type ConversationChange = {
     /** 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`. */
     name?: string;
-    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `reactions`, `reaction_list`, `who_…` and `retention_…`. */
+    /** Any of the settings; the others stay. Needs the role in `who_changes`. Some settings need more. */
     settings?: SettingsChange;
     /** A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it is unpinned. One that disappears or expires is unpinned, without an event. */
     pin?: string;
@@ -230,7 +230,7 @@ export type ConversationRow = {
     /** The user follows this room, and is no member. With `left_seq` that has ended: do not list it. */
     follows?: boolean;
 };
-/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets. */
+/** A conversation's settings, shared by all members. */
 export type ConversationSettings = {
     /** The event that last changed the settings. Of two copies, the one with the higher `seq` is newer. */
     seq: number;
@@ -244,75 +244,75 @@ export type ConversationSettings = {
     continued_in?: Continuation;
     /** The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`. */
     key?: string;
-    /** The group's description: up to 2,048 bytes, which may have line breaks. */
+    /** The group's description: up to 2,048 bytes, which may have line breaks. Set by members or the back end, only in groups. */
     description: string;
-    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it. */
+    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. Set by members or the back end; in a direct conversation, by the back end. Scope there: `app-data:write`. */
     picture_url: string;
-    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
+    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. Set by admins or the back end, only in groups. */
     who_writes: RoleName;
-    /** The lowest role that may add and invite members. */
+    /** The lowest role that may add and invite members. Set by admins or the back end, only in groups. */
     who_adds: RoleName;
-    /** The lowest role that may change the name, pins and settings. */
+    /** The lowest role that may change the name, pins and settings. Set by admins or the back end, only in groups. */
     who_changes: RoleName;
-    /** The lowest role that may use `mentions_all`. */
+    /** The lowest role that may use `mentions_all`. Set by admins or the back end, only in groups. */
     who_mentions_all: RoleName;
-    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. Set by admins or the back end, only in groups. */
     open: boolean;
-    /** The app's own data. */
+    /** The app's own data. Set by members or the back end. */
     custom: Custom;
-    /** New messages disappear after this many seconds, at most a year. 0: they stay. */
+    /** New messages disappear after this many seconds, at most a year. 0: they stay. Set by members or the back end. */
     disappear_after_s: number;
-    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. Set by members or the back end. */
     disappear_from: TimerStart;
-    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
     retention_days: number;
-    /** The server keeps this many of the newest messages. 0: as many as the cluster does. */
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
     retention_messages: number;
-    /** What the conversation is to the app, such as `match` or `order`. Only the back end sets it. */
+    /** What the conversation is to the app, such as `match` or `order`. Set by the back end. */
     type: string;
-    /** Members of a closed conversation can only read. Only the back end sets it. */
+    /** Members of a closed conversation can only read. Set by the back end. */
     closed: boolean;
-    /** The text that members see while it is closed. Only the back end sets it. */
+    /** The text that members see while it is closed. Set by the back end. */
     closed_reason: string;
-    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. */
+    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. Set by admins or the back end, only in groups. */
     slow_mode_s: number;
-    /** What those who join from now on can read: the events since they joined, or all. */
+    /** What those who join from now on can read: the events since they joined, or all. Set by admins or the back end, only in groups. */
     history: HistoryAccess;
-    /** What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it. */
+    /** What a direct conversation is about: one line of up to 128 bytes. Set by the back end, only in direct conversations. Scope: `app-data:write`. */
     title?: string;
-    /** Data that only the app's back end can write. */
+    /** The back end's own data. Set by the back end. Scope: `app-data:write`. */
     app_data?: Custom;
-    /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
+    /** Whether users can change no setting and no name. They can still pin. Set by the back end. Scope: `app-data:write`. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Set by the back end. Scope: `app-data:write`. */
     hidden_until_message?: boolean;
-    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. A user who creates a group may set it too. Set by the back end. Scope: `encryption:write`. */
     encrypted?: boolean;
-    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`. */
     encryption?: EncryptionPolicy;
-    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
-    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
-    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. It is set only once. Set by the back end. Scope: `teams:write`. */
     team?: string;
-    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience?: RoomAudience;
-    /** What the audience may do. Only the back end sets it. */
+    /** What the audience may do. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience_rate?: number;
-    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    /** Whether a room admits people without an account, by a token that names it. Set by the back end, only in groups. Scope: `rooms:write`. */
     visitors?: boolean;
-    /** Whether a message makes its sender a follower of the room. Only the back end sets it. */
+    /** Whether a message makes its sender a follower of the room. Set by the back end, only in groups. Scope: `rooms:write`. */
     writers_follow?: boolean;
-    /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
+    /** Whether a message makes followers of those whom it mentions, so that they are notified. Set by the back end, only in groups. Scope: `rooms:write`. */
     mentioned_follow?: boolean;
-    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
+    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`. */
     belongs_to?: string;
-    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
     reactions?: AllowedReactions;
-    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
 };
 /** A conversation in the list of all. */
@@ -963,75 +963,75 @@ export type SendMessage = {
 };
 /** A change to a conversation's settings. Omitted fields keep their values. */
 export type SettingsChange = {
-    /** The group's description: up to 2,048 bytes, which may have line breaks. */
+    /** The group's description: up to 2,048 bytes, which may have line breaks. Set by members or the back end, only in groups. */
     description?: string;
-    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it. */
+    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. Set by members or the back end; in a direct conversation, by the back end. Scope there: `app-data:write`. */
     picture_url?: string;
-    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
+    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. Set by admins or the back end, only in groups. */
     who_writes?: RoleName;
-    /** The lowest role that may add and invite members. */
+    /** The lowest role that may add and invite members. Set by admins or the back end, only in groups. */
     who_adds?: RoleName;
-    /** The lowest role that may change the name, pins and settings. */
+    /** The lowest role that may change the name, pins and settings. Set by admins or the back end, only in groups. */
     who_changes?: RoleName;
-    /** The lowest role that may use `mentions_all`. */
+    /** The lowest role that may use `mentions_all`. Set by admins or the back end, only in groups. */
     who_mentions_all?: RoleName;
-    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. Set by admins or the back end, only in groups. */
     open?: boolean;
-    /** The app's own data. */
+    /** The app's own data. Set by members or the back end. */
     custom?: Custom;
-    /** New messages disappear after this many seconds, at most a year. 0: they stay. */
+    /** New messages disappear after this many seconds, at most a year. 0: they stay. Set by members or the back end. */
     disappear_after_s?: number;
-    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. Set by members or the back end. */
     disappear_from?: TimerStart;
-    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
     retention_days?: number;
-    /** The server keeps this many of the newest messages. 0: as many as the cluster does. */
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
     retention_messages?: number;
-    /** What the conversation is to the app, such as `match` or `order`. Only the back end sets it. */
+    /** What the conversation is to the app, such as `match` or `order`. Set by the back end. */
     type?: string;
-    /** Members of a closed conversation can only read. Only the back end sets it. */
+    /** Members of a closed conversation can only read. Set by the back end. */
     closed?: boolean;
-    /** The text that members see while it is closed. Only the back end sets it. */
+    /** The text that members see while it is closed. Set by the back end. */
     closed_reason?: string;
-    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. */
+    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. Set by admins or the back end, only in groups. */
     slow_mode_s?: number;
-    /** What those who join from now on can read: the events since they joined, or all. */
+    /** What those who join from now on can read: the events since they joined, or all. Set by admins or the back end, only in groups. */
     history?: HistoryAccess;
-    /** What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it. */
+    /** What a direct conversation is about: one line of up to 128 bytes. Set by the back end, only in direct conversations. Scope: `app-data:write`. */
     title?: string;
-    /** Data that only the app's back end can write. */
+    /** The back end's own data. Set by the back end. Scope: `app-data:write`. */
     app_data?: Custom;
-    /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
+    /** Whether users can change no setting and no name. They can still pin. Set by the back end. Scope: `app-data:write`. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Set by the back end. Scope: `app-data:write`. */
     hidden_until_message?: boolean;
-    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. A user who creates a group may set it too. Set by the back end. Scope: `encryption:write`. */
     encrypted?: boolean;
-    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`. */
     encryption?: EncryptionPolicy;
-    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
-    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
-    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. It is set only once. Set by the back end. Scope: `teams:write`. */
     team?: string;
-    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience?: RoomAudience;
-    /** What the audience may do. Only the back end sets it. */
+    /** What the audience may do. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience_may?: AudienceRight;
-    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Only the back end sets it. */
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not count. Set by the back end, only in groups. Scope: `rooms:write`. */
     audience_rate?: number;
-    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    /** Whether a room admits people without an account, by a token that names it. Set by the back end, only in groups. Scope: `rooms:write`. */
     visitors?: boolean;
-    /** Whether a message makes its sender a follower of the room. Only the back end sets it. */
+    /** Whether a message makes its sender a follower of the room. Set by the back end, only in groups. Scope: `rooms:write`. */
     writers_follow?: boolean;
-    /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
+    /** Whether a message makes followers of those whom it mentions, so that they are notified. Set by the back end, only in groups. Scope: `rooms:write`. */
     mentioned_follow?: boolean;
-    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
+    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`. */
     belongs_to?: string;
-    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. */
+    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
     reactions?: AllowedReactions;
-    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. */
+    /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
 };
 /** A part of a message that is being written. */

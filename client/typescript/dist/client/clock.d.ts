@@ -2,8 +2,9 @@ export class Clock {
     /**
      * @param {string} userKey
      * @param {import("../storage/store.js").Store | null} store
+     * @param {() => boolean} [askServer] replaces the connection, and returns whether there is one
      */
-    constructor(userKey: string, store: import("../storage/store.js").Store | null);
+    constructor(userKey: string, store: import("../storage/store.js").Store | null, askServer?: () => boolean);
     /** The server's time in milliseconds. Between two connections it never stands still or goes back. */
     now(): number;
     /** What `Date.now()` will be at this time of the server. */

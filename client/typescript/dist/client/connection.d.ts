@@ -11,6 +11,8 @@ export class Connection {
     stop(): void;
     /** Now instead of after the wait. */
     reconnectNow(): void;
+    /** Replaces the connection in a moment. Returns whether there is one. */
+    replace(): boolean;
     /** Asks whether the link still lives; a dead one is dropped within seconds. */
     probe(): void;
     /**

@@ -28,6 +28,8 @@ export class Marker {
     known(conversationId: string, marks: Partial<import("../model/watermarks.js").Marks>): void;
     /** What an earlier life saw and could not tell any more. */
     restored(conversation: Conversation): void;
+    /** A restored server reuses positions for other events. */
+    reset(): void;
     welcomed(): void;
     setIdle(isIdle: boolean): void;
     /** In the background, reads go out at once. Deliveries wait, because confirming one cancels its notification. */

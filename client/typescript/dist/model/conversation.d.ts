@@ -49,6 +49,8 @@ export class Conversation {
     };
     /** Up to here all events are this user's own, or told to be read. */
     settledSeq: number;
+    /** How far this device has marked it as read. `readSeq` also follows the user's other devices. */
+    markedSeq: number;
     /** What the server was told of this user's own watermarks. */
     told: {
         deliveredSeq: number;
@@ -197,5 +199,5 @@ export type ConversationSnapshot = {
     };
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "follows", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "markedSeq", "others", "told", "role", "follows", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];
 export {};

@@ -15,6 +15,12 @@ export function ownDevices(client: Client, encryption: KeysEncryption): Promise<
 /** @returns {Removal} */
 export function removalOf({ signIn, refreshPasses }: OwnDevice): Removal;
 /**
+ * Resolves with whether all other sign-ins have ended. That takes tokens with `iat`. Without it, only the known ones end.
+ * @param {Client} client
+ * @param {KeysEncryption} encryption
+ */
+export function signOutOthers(client: Client, encryption: KeysEncryption): Promise<boolean>;
+/**
  * Ends a device's sign-in, and then removes all keys that were published with it. In the other order it could publish new ones.
  * @param {Client} client
  * @param {KeysEncryption} encryption

@@ -45,6 +45,7 @@ export type OtherDevice = ListedDevice & {
  */
 export type KeysEncryption = {
     hasSuppliedSecret: boolean;
+    hasWrongSecret?: boolean;
     hasBackup(): Promise<boolean>;
     hasRecoveryKey(): Promise<boolean>;
     notInBackup(): Promise<number | null>;

@@ -1,9 +1,7 @@
 //! The Rust client on a new phone: who cannot read, a supplied secret, and removing the old one.
 
 use serde_json::{Value, json};
-use tertulia_client::{
-    Connection, ConversationId, DeviceRemoval, Message, MessageStatus, RecoveryKey, Seq, Stage, UserId,
-};
+use tertulia_client::{ConversationId, DeviceRemoval, Message, MessageStatus, RecoveryKey, Seq, Stage, UserId};
 use tertulia_test_support::{becomes, eventually};
 
 use super::{keys::Phone as Rest, messages::Phone, recovery::cluster};
@@ -16,7 +14,7 @@ async fn message(phone: &Phone, conversation: ConversationId, seq: u64) -> Messa
 
 async fn go_offline(phone: &Phone) {
     phone.client.set_stage(Stage::Offline);
-    eventually("no connection", async || (phone.client.connection() != Connection::Online).then_some(())).await;
+    eventually("no connection", async || phone.client.has_backup().err()).await;
 }
 
 async fn sends(from: &Phone, to: &Phone, text: &str) -> ConversationId {
