@@ -175,9 +175,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByTestId("event").getByText("You set messages to disappear 5 minutes after sending").waitFor();
     await write(page, "Soon gone");
     await messageWith(page, "Soon gone").getByTestId("timer").waitFor();
-    await page.clock.setSystemTime(Date.now() + 600_000);
-    // The client looks at the clock at least this often.
-    await page.clock.fastForward(10_000);
+    await page.clock.fastForward(600_000);
     await messageWith(page, "Soon gone").waitFor({ state: "detached" });
     await messageWith(page, "Hello").waitFor();
   });
@@ -454,6 +452,8 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     assert.deepEqual(await violations(page), []);
     await page.getByRole("button", { name: "Discard" }).click();
     await page.getByTestId("withheld").waitFor({ state: "hidden" });
+    // Each load of the page has asked whether the user has a recovery key.
+    assert.ok(page.errors.splice(0).every((it) => it.includes("404")));
   });
 
   test("a draft survives a reload and an edit, and it, a pin and the archive reach the other device", async (context) => {

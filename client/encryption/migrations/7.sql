@@ -7,3 +7,7 @@ ALTER TABLE encryption_account ADD COLUMN backup_seen_at_ms INTEGER;
 
 -- The session that a queued message gives.
 ALTER TABLE encryption_queue ADD COLUMN gives TEXT;
+
+-- Whether the requester reports to the server what it cannot read. Its request then says nothing of messages that are marked as read.
+ALTER TABLE encryption_requests ADD COLUMN reports INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE encryption_unreadable ADD COLUMN reports INTEGER NOT NULL DEFAULT 0;

@@ -107,6 +107,9 @@ pub enum Body {
         /// As in `Session`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         conversation_key: Option<String>,
+        /// The sender's read mark passes no message that it cannot read without a report to the server.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        reports: bool,
     },
     /// An empty body, for a message that only carries statements.
     Statements,

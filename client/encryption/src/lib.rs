@@ -121,6 +121,8 @@ pub enum Need {
 pub struct Encryption {
     address: DeviceAddress,
     key: PickleKey,
+    /// Whether the client and its server have reports of what cannot be read (ADR 70).
+    pub has_reports: bool,
 }
 
 impl Encryption {

@@ -12,7 +12,7 @@ use crate::{
     devices::created_at_ms,
     inbound::{Origin, Source},
     sql::{Id, begin},
-    unreadable,
+    unreadable::{self, Lack},
 };
 
 /// The delay before a missing session is first requested, because it may still be in transit.
@@ -175,6 +175,7 @@ impl Encryption {
                 device_id,
                 before,
                 conversation_key,
+                reports: self.has_reports && is_older,
             };
             // The sender's other devices can only show it. That a new device lacks old keys says nothing about a block.
             if is_older && (times == 0 || is_found) && owner.user != self.user() {
@@ -238,8 +239,9 @@ impl Encryption {
     ) -> Result<(), EncryptionError> {
         let transaction = begin(connection)?;
         let DeviceAddress { user, device } = request.from;
-        let done = "DELETE FROM encryption_requests WHERE user_id = ?1 AND device_id = ?2 AND session_id = ?3";
-        transaction.prepare_cached(done)?.execute((Id(user), Id(device), &request.session_id))?;
+        let done = "DELETE FROM encryption_requests WHERE user_id = ?1 AND device_id = ?2 AND session_id = ?3 RETURNING reports";
+        let name = (Id(user), Id(device), &request.session_id);
+        let reports = transaction.prepare_cached(done)?.query_row(name, |row| row.get(0)).optional()?.unwrap_or(false);
         let is_own = "SELECT 1 FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND conversation_id = ?3";
         let is_own = transaction.prepare_cached(is_own)?.exists((
             &request.session_id,
@@ -250,7 +252,8 @@ impl Encryption {
             let (given_from, before) =
                 (self.share_of(&transaction, request)?, request.before.unwrap_or(unreadable::ALL));
             if user != self.user() {
-                unreadable::note(&transaction, &request.session_id, user, before.min(given_from))?;
+                let before = before.min(given_from);
+                unreadable::note(&transaction, &request.session_id, user, Lack { before, reports })?;
             }
             let again = "UPDATE encryption_shares SET is_given = 0, answered_at_ms = ?4 WHERE session_id = ?1 AND user_id = ?2 \
                          AND device_id = ?3 AND answered_at_ms NOT BETWEEN ?5 AND ?4";

@@ -71,11 +71,13 @@ impl Encryption {
             let sender = message.sender();
             match self.take_changes(&transaction, letter, &mut received.changes)? {
                 body @ Body::Session { .. } => self.take_session(&transaction, sender, body, Source::Owner)?,
-                Body::Request { conversation_id, session_id, before, .. } => {
+                Body::Request { conversation_id, session_id, before, reports, .. } => {
                     let DeviceAddress { user, device } = sender;
-                    let put = "INSERT INTO encryption_requests (user_id, device_id, session_id, conversation_id, at_ms, before_index) \
-                               VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (user_id, device_id, session_id) DO UPDATE SET before_index = ?6";
-                    let values = (Id(user), Id(device), session_id, Id(conversation_id), now_ms, before);
+                    let put = "INSERT INTO encryption_requests (user_id, device_id, session_id, conversation_id, at_ms, before_index, reports) \
+                               VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT (user_id, device_id, session_id) \
+                               DO UPDATE SET before_index = ?6, reports = ?7";
+                    let reports = reports && self.has_reports;
+                    let values = (Id(user), Id(device), session_id, Id(conversation_id), now_ms, before, reports);
                     transaction.prepare_cached(put)?.execute(values)?;
                     let old = "DELETE FROM encryption_requests WHERE (user_id, device_id, session_id) IN (SELECT user_id, device_id, session_id \
                                FROM encryption_requests ORDER BY at_ms DESC LIMIT -1 OFFSET ?1)";

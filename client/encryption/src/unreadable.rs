@@ -13,11 +13,19 @@ pub const ALL: u32 = u32::MAX;
 /// Above this many pairs of a session and a user, the oldest are forgotten.
 const RECORDS_MAX: i64 = 20_000;
 
-/// Records that a user cannot read a session's messages below an index, and can read the others.
-pub fn note(transaction: &Transaction<'_>, session_id: &str, user: UserId, before: u32) -> Result<(), EncryptionError> {
-    let put = "INSERT INTO encryption_unreadable (session_id, user_id, before_index) VALUES (?1, ?2, ?3) \
-               ON CONFLICT (session_id, user_id) DO UPDATE SET before_index = ?3";
-    transaction.prepare_cached(put)?.execute((session_id, Id(user), before))?;
+/// What a user lacks of a session.
+pub struct Lack {
+    /// They cannot read the messages below this index, and can read the others.
+    pub before: u32,
+    /// That says nothing of messages that are marked as read, because another device of theirs may have the key. One
+    /// without this takes it from the record for good.
+    pub reports: bool,
+}
+
+pub fn note(transaction: &Transaction<'_>, session_id: &str, user: UserId, lack: Lack) -> Result<(), EncryptionError> {
+    let put = "INSERT INTO encryption_unreadable (session_id, user_id, before_index, reports) VALUES (?1, ?2, ?3, ?4) \
+               ON CONFLICT (session_id, user_id) DO UPDATE SET before_index = ?3, reports = ?4 AND (reports OR before_index = 0)";
+    transaction.prepare_cached(put)?.execute((session_id, Id(user), lack.before, lack.reports))?;
     let old = "DELETE FROM encryption_unreadable WHERE place <= (SELECT max(place) FROM encryption_unreadable) - ?1";
     transaction.prepare_cached(old)?.execute([RECORDS_MAX])?;
     Ok(())
@@ -39,7 +47,7 @@ pub fn note_readers(
             state.query_row((session_id, Id(user)), |row| Ok((row.get(0)?, row.get(1)?)))?;
         let before = if is_given { noted.min(index) } else { ALL };
         if before != noted {
-            note(transaction, session_id, user, before)?;
+            note(transaction, session_id, user, Lack { before, reports: is_given })?;
         }
     }
     Ok(())
@@ -67,11 +75,14 @@ impl Encryption {
         if let Some(&heir) = heirs.last().filter(|it| message.conversation.is_direct() && **it != self.user()) {
             return Ok(vec![heir]);
         }
-        let users =
-            "SELECT user_id FROM encryption_unreadable WHERE session_id = ?1 AND before_index > ?2 ORDER BY user_id";
+        let users = "SELECT user_id FROM encryption_unreadable WHERE session_id = ?1 AND before_index > ?2 \
+                     AND NOT (reports AND ?3) ORDER BY user_id";
+        let is_read = "SELECT 1 FROM messages m JOIN conversations c USING (conversation_id) \
+                       WHERE m.message_id = ?1 AND m.seq <= c.others_read_seq";
+        let is_read = connection.prepare_cached(is_read)?.exists([message.id.0])?;
         let mut users: Vec<UserId> = connection
             .prepare_cached(users)?
-            .query_map((session_id, index), |row| row.get(0).map(|Id(user)| user))?
+            .query_map((session_id, index, is_read), |row| row.get(0).map(|Id(user)| user))?
             .collect::<Result<_, _>>()?;
         for range in ranges_over(connection, message)? {
             users.retain(|user| *user != range.reader_id);

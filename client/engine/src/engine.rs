@@ -290,6 +290,11 @@ impl Engine {
         self.level
     }
 
+    /// Whether it is online, and has fetched the rows that have changed meanwhile.
+    pub fn is_synced(&self) -> bool {
+        self.link.is_online() && self.inbox.is_settled()
+    }
+
     fn answered(&mut self, in_flight: InFlight, reply: Reply, step: &mut Step<'_>) {
         self.link.answered(step.now, self.in_flight.is_empty());
         if matches!(reply, Reply::HistoryPage(_) | Reply::HistoryPages(_)) {

@@ -91,6 +91,7 @@ pub fn start(
     // Erase expired messages before the app can read them. If this fails, the thread retries.
     let mut clock = ServerClock::new(store.clock()?);
     let _ = timers::run(&mut store, clock.now_ms());
+    let _ = store.set_synced(false);
     store.encrypt_queued_texts()?;
     let loaded = store.reads().load()?;
     let (sender, mut requests) = mpsc::unbounded_channel();
@@ -144,6 +145,8 @@ struct Driver {
     keys_underway: bool,
     reading: reading::Reading,
     clock: ServerClock,
+    /// Whether this connection has brought all that had changed before it.
+    is_synced: bool,
 }
 
 fn settings(setup: &Setup, starts: u64) -> Settings {
@@ -192,6 +195,7 @@ impl Driver {
             keys_underway: false,
             reading: reading::Reading::default(),
             clock,
+            is_synced: false,
         }
     }
 
@@ -389,6 +393,7 @@ impl Driver {
         if !self.touched.is_empty() || self.timers_at.is_some() {
             self.run_timers();
         }
+        self.note_synced();
         let touched = std::mem::take(&mut self.touched);
         for conversation in touched.conversations {
             self.reading.changed(conversation);

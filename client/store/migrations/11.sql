@@ -1,6 +1,8 @@
 -- The server's time minus the device's, and the server's time when that was last stored. NULL until a server has sent its time.
 ALTER TABLE sync_state ADD COLUMN clock_offset_ms INTEGER;
 ALTER TABLE sync_state ADD COLUMN clock_at_ms INTEGER;
+-- The server's time since which the device may lack changes. NULL while it has all.
+ALTER TABLE sync_state ADD COLUMN behind_since_ms INTEGER;
 
 -- While messages that the read mark has passed may have to be reported as unreadable: how far the server may have the mark.
 ALTER TABLE conversations ADD COLUMN held_mark_seq INTEGER;

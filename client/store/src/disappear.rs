@@ -41,8 +41,11 @@ const NEXT: &str = concat!(
     newly_read!(),
     "))"
 );
+/// A message that another device has read meanwhile is counted from when this one last knew the server's read mark.
 const START: &str = concat!(
-    "UPDATE messages SET timer_state = 2, disappears_at_ms = min(disappears_at_ms, ?1 + abs(timer_s) * 1000) WHERE ",
+    "UPDATE messages SET timer_state = 2, disappears_at_ms = min(disappears_at_ms, abs(timer_s) * 1000 + coalesce(( \
+        SELECT max(s.behind_since_ms, messages.created_at_ms) FROM sync_state s, conversations c \
+        WHERE c.conversation_id = messages.conversation_id AND c.seen_seq < messages.seq), ?1)) WHERE ",
     newly_read!(),
     " RETURNING conversation_id"
 );
@@ -101,6 +104,15 @@ impl Store {
     pub fn set_clock(&mut self, clock: StoredClock) -> Result<(), StoreError> {
         let sql = "UPDATE sync_state SET clock_offset_ms = ?1, clock_at_ms = ?2";
         Ok(self.connection.execute(sql, (clock.offset_ms, clock.at_ms)).map(drop)?)
+    }
+
+    /// Records whether the device has all of the server's changes. It lacks them from the time of the stored clock on.
+    ///
+    /// # Errors
+    /// If the disk is full or fails.
+    pub fn set_synced(&mut self, is_synced: bool) -> Result<(), StoreError> {
+        let sql = "UPDATE sync_state SET behind_since_ms = iif(?1, NULL, clock_at_ms) WHERE ?1 = (behind_since_ms IS NOT NULL)";
+        Ok(self.connection.execute(sql, [is_synced]).map(drop)?)
     }
 
     /// When [`disappear`](Self::disappear) has something to do next, in milliseconds since 1970.

@@ -7,6 +7,7 @@ use std::{collections::BTreeSet, ops::RangeInclusive};
 
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior};
 use tertulia_shard_map::{ConversationId, MessageNo, Seq, UserId};
+use tertulia_wire::client::Readability;
 
 use crate::{
     Reads, Store, StoreError,
@@ -127,8 +128,11 @@ impl Reads<'_> {
     /// If the database fails.
     pub fn readable_to(self, id: ConversationId, shown: &Shown, keys: MissingKeys) -> Result<Seq, StoreError> {
         let (mut last_shown, mut has_unshown) = (Seq::ZERO, false);
+        let mut sent_again = unreadable::ranges_of(self.connection, id)?;
+        sent_again.retain(|it| it.state == Readability::SentAgain);
         for message in self.unread_in(id, &(Seq::ZERO..=shown.reached))? {
-            if message.lacks_key && shown.blocked.contains(&message.sender) {
+            let has_copy = sent_again.iter().any(|it| it.covers(message.sender, message.seq));
+            if has_copy || message.lacks_key && shown.blocked.contains(&message.sender) {
                 continue;
             }
             has_unshown = !shown.messages.contains(&message.seq);

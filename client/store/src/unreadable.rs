@@ -65,7 +65,7 @@ pub fn ranges_in(column: Option<&str>) -> Vec<UnreadableRange> {
     column.and_then(|it| serde_json::from_str(it).ok()).unwrap_or_default()
 }
 
-fn ranges_of(connection: &Connection, id: ConversationId) -> rusqlite::Result<Vec<UnreadableRange>> {
+pub fn ranges_of(connection: &Connection, id: ConversationId) -> rusqlite::Result<Vec<UnreadableRange>> {
     let sql = "SELECT (SELECT kept ->> 'unreadable' FROM conversations WHERE conversation_id = ?1)";
     connection.prepare_cached(sql)?.query_row([Id(id)], |row| Ok(ranges_in(row.get_ref(0)?.as_str_or_null()?)))
 }

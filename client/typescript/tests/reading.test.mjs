@@ -153,6 +153,33 @@ test("a clock that is set ahead during a connection expires nothing", async (t) 
   assert.ok(client.clock.now() < realNow() + HOUR_MS);
 });
 
+test("a timer that has started on another device is not lengthened by being offline", async (t) => {
+  const realNow = Date.now;
+  const { server, open, connect, setRows } = await stage(t, { level: 8, now_ms: realNow() });
+  const sent = server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...TIMER });
+  const first = await connect(await open({ previews: false }));
+  await until("the message", () => first.direct(ANA).log.last?.waits_for_reading && first.isCaughtUp);
+  await first.stop();
+
+  t.mock.method(Date, "now", () => realNow() + HOUR_MS);
+  server.welcome.now_ms = Date.now();
+  const read = { last_seq: 1, last_event_id: sent.id, read_seq: 1, unread: 0 };
+  setRows(row({ conversation_id: DIRECT, kind: "direct", peer_id: ANA, ...read }));
+  const client = await connect(await open({ previews: false }));
+  await until("the row", () => client.direct(ANA).unread === 0);
+  assert.equal(client.direct(ANA).log.last.content, undefined);
+});
+
+test("a message that was sent again does not stop the mark", async (t) => {
+  const { client, conversation, view, rows } = await opened(t, [{ ...ENCRYPTED, ...TIMER }, {}]);
+  view.see(rows(1, 2), { isAtEnd: true });
+  assert.equal(conversation.unread, 2);
+  const range = { reader_id: ME, sender_id: ANA, from_seq: 1, to_seq: 1, state: "sent_again" };
+  conversation.applyKept({ version: 1, unreadable: [range] });
+  client.markRead();
+  assert.equal(conversation.unread, 0);
+});
+
 test("a restart sends no mark for what another device has read", async (t) => {
   const { connect, open, server, setRows } = await stage(t);
   setRows(row({ last_seq: 2, read_seq: 2, unread: 0 }));

@@ -63,7 +63,8 @@ export function keysNotice(app, conversation) {
   const watch = () => {
     void lookForDevices();
     return [
-      keys.subscribe(changed),
+      keys.subscribe(loadNews),
+      keys.onRemoved(loadNews),
       client.on("connection", (state) => state === "online" && lookForDevices()),
       encryption.on("devices", loadNews),
       encryption.on("waiting", (item, reason) => {

@@ -248,7 +248,7 @@ fn a_verification_in_a_released_database_verifies_the_device() {
         ("queue", &["holds_up", "gives"]),
         ("inbound", &["is_restored", "is_unused"]),
         ("missing", &["is_older", "is_held", "is_found"]),
-        ("requests", &["before_index"]),
+        ("requests", &["before_index", "reports"]),
     ] {
         for column in columns {
             ana.store.connection().execute(&format!("ALTER TABLE encryption_{table} DROP {column}"), []).unwrap();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tertulia_client_engine::Connection;
 use tertulia_client_store::{Store, StoreError, Touched};
 use tokio::time::Instant;
 
@@ -29,6 +30,16 @@ impl Driver {
         self.clock = server_ms.map_or(self.clock, ServerClock::at);
         if let Some(Err(error)) = self.clock.stored().map(|it| self.store.set_clock(it)) {
             tracing::warn!(error = explain(&error), "failed to store the server's time");
+        }
+    }
+
+    /// Call it after the timers have run for the newest rows.
+    pub(super) fn note_synced(&mut self) {
+        let is_synced = self.connection == Connection::Online && (self.is_synced || self.engine.is_synced());
+        if std::mem::replace(&mut self.is_synced, is_synced) != is_synced
+            && let Err(error) = self.store.set_synced(is_synced)
+        {
+            tracing::warn!(error = explain(&error), "failed to store the time of the last sync");
         }
     }
 

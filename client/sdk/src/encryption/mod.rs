@@ -184,6 +184,7 @@ impl Encrypter {
 
     /// Follows the cluster's level, which can rise during a connection and then allows a recovery device.
     pub fn set_level(&mut self, level: Level) {
+        self.encryption.has_reports = cfg!(feature = "v0_6") && level >= tertulia_wire::cluster::READING;
         if let Some(server) = self.server.as_mut().filter(|it| it.level < level) {
             (server.level, self.is_due) = (level, true);
         }

@@ -42,6 +42,7 @@ pub const COMMANDS: &[Entry] = &[
     entry("keep", "HOW", "pinned, archived, hidden, unread, muted; again to undo"),
     entry("clear", "history", "remove all messages here, for you alone and for good"),
     entry("privacy", "WHO", "who adds you to groups: everybody, contacts, nobody"),
+    entry("again", "", "send that message again, for who cannot read it"),
     entry("retry", "", "resend what was refused"),
     entry("withdraw", "", "discard what was refused"),
     entry("block", "[NAME]", "block a user; default: the one in this chat"),
@@ -116,6 +117,7 @@ pub enum ConversationCommand {
     Report(String),
     Online,
     WhoReacted,
+    SendAgain,
     Clear(String),
 }
 
@@ -191,6 +193,7 @@ impl Command {
             "void" => Self::ConversationCommand(ConversationCommand::Void(text()?)),
             "keep" => Self::ConversationCommand(ConversationCommand::Keep(text()?)),
             "report" => Self::ConversationCommand(ConversationCommand::Report(text()?)),
+            "again" => Self::ConversationCommand(ConversationCommand::SendAgain),
             "online" => Self::ConversationCommand(ConversationCommand::Online),
             "who" => Self::ConversationCommand(ConversationCommand::WhoReacted),
             "clear" => Self::ConversationCommand(ConversationCommand::Clear(text()?)),

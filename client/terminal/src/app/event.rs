@@ -103,5 +103,7 @@ pub struct Page {
     pub failed: Vec<FailedCommand>,
     /// The additions of members that a device has confirmed.
     pub confirmed: Vec<(MessageId, Authorship)>,
+    /// Who cannot read which of the user's messages.
+    pub unreadable: Vec<(MessageId, UserId)>,
     pub names: Names,
 }

@@ -57,6 +57,7 @@ pub struct Thread {
     pub streams: Vec<StreamedMessage>,
     pub failed: Vec<FailedCommand>,
     pub confirmed: Vec<(MessageId, Authorship)>,
+    pub unreadable: Vec<(MessageId, UserId)>,
     pub is_read: bool,
     is_all: bool,
     depth: usize,
@@ -102,6 +103,7 @@ impl Thread {
             streams: Vec::new(),
             failed: Vec::new(),
             confirmed: Vec::new(),
+            unreadable: Vec::new(),
             is_read: false,
             is_all: false,
             depth: DEPTH_FIRST,
@@ -142,8 +144,8 @@ impl Thread {
     }
 
     pub fn take(&mut self, page: Page) {
-        let Page { summary, messages, is_all, failed, confirmed, streams, .. } = page;
-        (self.confirmed, self.streams) = (confirmed, streams);
+        let Page { summary, messages, is_all, failed, confirmed, unreadable, streams, .. } = page;
+        (self.confirmed, self.unreadable, self.streams) = (confirmed, unreadable, streams);
         if let Some(summary) = &summary {
             self.peer = self.peer.or(summary.peer);
             // The mark may have stopped before a message whose key has arrived now.

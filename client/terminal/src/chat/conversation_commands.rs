@@ -62,6 +62,7 @@ impl EffectWorker {
                 let lines: Vec<String> = client.online_members(id)?.into_iter().map(|it| self.name(it)).collect();
                 return Ok(Some(Answer::Text { title: format!("{} online", lines.len()), lines }));
             }
+            ConversationCommand::SendAgain => drop(client.send_again(message?.id)?),
             ConversationCommand::WhoReacted => return self.who_reacted(message?.id),
             ConversationCommand::Clear(what) if what == "history" => client.clear_history(id)?,
             ConversationCommand::Clear(_) => return Err(Failure("this cannot be undone: type /clear history".into())),

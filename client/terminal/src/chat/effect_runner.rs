@@ -255,6 +255,7 @@ impl EffectWorker {
         self.name_files(&mut messages)?;
         let encrypts = summary.as_ref().is_some_and(|it| it.encrypts);
         let confirmed = if encrypts { self.confirmations(&messages)? } else { Vec::new() };
+        let unreadable = if encrypts { self.unreadable(&messages)? } else { Vec::new() };
         Ok(Some(Answer::Page(Box::new(Page {
             conversation,
             summary,
@@ -263,6 +264,7 @@ impl EffectWorker {
             failed,
             names,
             confirmed,
+            unreadable,
             streams,
         }))))
     }

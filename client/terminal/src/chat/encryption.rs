@@ -69,6 +69,17 @@ impl EffectWorker {
         Ok(())
     }
 
+    /// Who cannot read which of the user's messages.
+    pub(super) fn unreadable(&self, messages: &[Message]) -> Result<Vec<(MessageId, UserId)>, ClientError> {
+        let mut unreadable = Vec::new();
+        for message in
+            messages.iter().filter(|it| it.sender == self.client.user() && it.kind == ClientEventKind::Message)
+        {
+            unreadable.extend(self.client.unreadable_by(message.id)?.into_iter().map(|user| (message.id, user)));
+        }
+        Ok(unreadable)
+    }
+
     /// The devices that have confirmed the additions of members among these events.
     pub(super) fn confirmations(&self, messages: &[Message]) -> Result<Vec<(MessageId, Authorship)>, ClientError> {
         let additions =

@@ -3,7 +3,7 @@
 use std::{io, sync::mpsc::SyncSender, thread, time::Duration};
 
 use ratatui::crossterm::event::{self, Event as Heard};
-use tertulia_client::{Client, ClientEvent};
+use tertulia_client::{Client, ClientEvent, Connection};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::app::Event;
@@ -24,12 +24,24 @@ pub fn forward_client_events(client: &Client, events: SyncSender<Event>) -> io::
             if is_connection && events.send(Event::Unreachable(client.connection_problem())).is_err() {
                 return;
             }
+            if matches!(event, ClientEvent::Connection(Connection::Online)) {
+                look_for_replacement(client.clone(), events.clone());
+            }
             if events.send(Event::Client(event)).is_err() {
                 return;
             }
         }
     })?;
     Ok(())
+}
+
+/// The client reports a replaced backup only once, and perhaps to a subcommand.
+fn look_for_replacement(client: Client, events: SyncSender<Event>) {
+    thread::spawn(move || {
+        if matches!(client.backup_replacement(), Ok(Some(_))) {
+            let _ = events.send(Event::Client(ClientEvent::BackupReplaced));
+        }
+    });
 }
 
 /// Forwards the user's input until the terminal is gone.

@@ -14,6 +14,9 @@ pub fn sync(account: &AccountArgs, arguments: &SyncArgs) -> anyhow::Result<ExitC
     let settled = session.flush(arguments.wait);
     let client = session.client();
     let problem = (!settled).then(|| session.problem()).flatten();
+    if settled && matches!(client.backup_replacement(), Ok(Some(_))) {
+        eprintln!("tertulia: your key backup was replaced, and this device backs up nothing: use `keys restore`");
+    }
     let all = all_conversations(client)?;
     let (unread_total, waiting) = (client.unread()?, client.waiting()?);
     if arguments.output.json {

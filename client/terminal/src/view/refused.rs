@@ -17,6 +17,11 @@ impl Block<'_> {
             (MessageStatus::Pending, Some(reason)) => reasons.push(format!("not sent yet: {reason}")),
             _ => {}
         }
+        let unable = self.thread.unreadable.iter().filter(|(id, _)| *id == self.message.id);
+        let unable = Vec::from_iter(unable.map(|(_, user)| self.app.people.name(*user)));
+        if !unable.is_empty() {
+            reasons.push(format!("{} cannot read this (/again)", unable.join(", ")));
+        }
         let of_it = |failed: &&FailedCommand| failed.target.is_some() && failed.target == self.message.event_id;
         for failed in self.thread.failed.iter().filter(of_it) {
             reasons.push(of_command(failed));

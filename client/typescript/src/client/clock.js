@@ -14,6 +14,8 @@ export class Clock {
   #offsetMs = null;
   /** The last result of `now`, and the monotonic time then. */
   #last = { atMs: 0, monotonicMs: 0 };
+  /** Since when the client may lack changes; `null` while it has all. @type {number | null} */
+  #behindSinceMs = null;
   #askServer;
   /** In monotonic time. @type {number | null} */
   #doubtsUntilMs = null;
@@ -46,6 +48,15 @@ export class Clock {
     return this.#offsetMs === null ? serverMs : serverMs - this.now() + Date.now();
   }
 
+  /** When the client last had all of the server's changes. */
+  syncedAtMs() {
+    return this.#behindSinceMs ?? this.now();
+  }
+
+  setSynced(/** @type {boolean} */ isSynced) {
+    this.#behindSinceMs = isSynced ? null : this.syncedAtMs();
+  }
+
   welcomed(/** @type {import("../protocol.js").Welcome} */ { now_ms: nowMs }) {
     if (typeof nowMs !== "number") return;
     this.#offsetMs = nowMs - Date.now();
@@ -55,9 +66,10 @@ export class Clock {
 
   async load() {
     try {
-      const [offsetMs, atMs] = JSON.parse((await this.#store?.get(this.#key)) ?? "[]");
+      const [offsetMs, atMs, syncedAtMs] = JSON.parse((await this.#store?.get(this.#key)) ?? "[]");
       if (!Number.isFinite(offsetMs) || !Number.isFinite(atMs)) return;
       this.#offsetMs = offsetMs;
+      this.#behindSinceMs = Number(syncedAtMs) || null;
       this.#set(atMs);
     } catch {
       // The next `welcome` has the time.
@@ -65,7 +77,7 @@ export class Clock {
   }
 
   async keep() {
-    if (this.#offsetMs !== null) await this.#store?.set(this.#key, JSON.stringify([this.#offsetMs, this.now()]));
+    if (this.#offsetMs !== null) await this.#store?.set(this.#key, JSON.stringify([this.#offsetMs, this.now(), this.syncedAtMs()]));
   }
 
   #set(/** @type {number} */ atMs) {

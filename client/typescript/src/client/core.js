@@ -124,6 +124,7 @@ export class Core {
       welcome: (welcome) => this.#welcome(welcome),
       push: (type, data) => applyPush(this, type, data),
       state: (state) => {
+        if (state !== "online") this.clock.setSynced(false);
         if (state !== "online") this.sender.release();
         if (state !== "online") this.presence.begin();
         if (state !== "connecting") this.names.isUnreachable = state === "offline";
@@ -486,6 +487,7 @@ export class Core {
     this.previews.welcomed();
     this.screen.welcomed();
     this.inbox.welcomed(welcome);
+    this.clock.setSynced(!this.inbox.isSyncing);
     this.reading.welcomed();
     this.unreadable.welcomed();
     this.disappearing.resume();
@@ -519,6 +521,7 @@ export class Core {
   }
 
   #synced() {
+    this.clock.setSynced(true);
     if (this.#wasReset) this.#forgetGhosts();
     this.keeper.flush();
     this.settings.load();

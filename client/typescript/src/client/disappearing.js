@@ -29,8 +29,9 @@ export class Disappearing {
 
   /** Its events have changed, or how far it is read. */
   consider(/** @type {Conversation} */ conversation) {
-    const { log, readNo, summary } = conversation;
-    const reader = { me: this.#parts.me, readNo, nowMs: this.#parts.clock.now() };
+    const { log, readNo, markedSeq, summary } = conversation;
+    const { me, clock } = this.#parts;
+    const reader = { me, readNo, markedSeq, nowMs: clock.now(), unreadAtMs: clock.syncedAtMs() };
     const previewed = summary?.message;
     if (previewed) summary.message = timed(previewed, reader);
     const isChanged = log.change((event) => timed(event, reader)) || previewed !== summary?.message;

@@ -46,7 +46,7 @@ import { globalWebSocket } from "../environment.js";
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
- * @property {{ by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
+ * @property {{ isReporting?: boolean, by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
  *   cannot read the user's messages, with what the server has of that
  */
 

@@ -1,7 +1,7 @@
 // Moves the read mark. Screens report what they have shown, and `model/reading.js` has the rule.
 
 import { hasTimers, lacksUnread, lastRead, mayHaveTimers } from "../model/reading.js";
-import { ALGORITHM } from "../model/unreadable.js";
+import { ALGORITHM, rangesOver } from "../model/unreadable.js";
 
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Visibility } from "../model/reading.js" */
@@ -143,11 +143,12 @@ export class Reading {
    * @param {Promise<unknown>[]} [pending] gets a promise if the result may change soon
    * @returns {Visibility}
    */
-  #visibilityOf({ isGroup }, message, wasShown, pending) {
+  #visibilityOf({ isGroup, keptByServer }, message, wasShown, pending) {
     const { blocks, encryption, userId } = this.#core;
     const { sender_id: sender } = message;
     if (message.kind !== "message" || message.deleted_at_ms !== undefined) return "nothing";
     if (sender === userId || (isGroup && blocks.has(sender))) return "nothing";
+    if (rangesOver(keptByServer, message).some((it) => it.state === "sent_again")) return "nothing";
     if (!encryption && message.algorithm === ALGORITHM) return "locked";
     const awaits = encryption?.awaitsBackup?.(message);
     if (typeof awaits === "object") pending?.push(awaits);
@@ -161,8 +162,8 @@ export class Reading {
     for (const { id, seq } of conversation.log.after(conversation.readSeq)) if (seq <= last.seq) seen?.delete(id);
     core.unreadable.passing(conversation, last.seq);
     conversation.readUpTo(last);
-    core.touched(conversation);
     core.marker.read(conversation, last.seq);
+    core.touched(conversation);
     core.changed();
   }
 }

@@ -45,6 +45,11 @@ export class UnreadableReports {
       this.#held.set(key.slice(this.#prefix.length), Number(await store.get(key)) || 0);
   }
 
+  /** Whether the server keeps reports. */
+  get isReporting() {
+    return this.#core.level >= LEVEL;
+  }
+
   /** How far the server may know that the user has read. */
   sendableSeq(/** @type {Conversation} */ { id, readSeq }, seq = readSeq) {
     return Math.min(seq, this.#held.get(id) ?? seq);

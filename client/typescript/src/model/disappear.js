@@ -12,20 +12,22 @@ const UNREAD_MS_MAX = 30 * 86_400_000;
  * changes.
  *
  * A timer from reading is counted from sending for the user's own message, and for one that comes already read: when that
- * was is not known, and a new device must not give it more time.
+ * was is not known, and a new device must not give it more time. One that another device has read meanwhile is counted from
+ * `unreadAtMs`, when this device last knew the server's read mark.
  * @param {Event} event
- * @param {{ me: string, readNo: number, readSeq?: number, nowMs: number }} reader `readSeq` is for an event outside the
- *   window, where `readNo` can include the user's own later messages
+ * @param {{ me: string, readNo: number, readSeq?: number, nowMs: number, markedSeq?: number, unreadAtMs?: number }} reader
+ *   `readSeq` is for an event outside the window, where `readNo` can include the user's own later messages
  * @returns {Event}
  */
-export function timed(event, { me, readNo, readSeq = Infinity, nowMs }) {
+export function timed(event, { me, readNo, readSeq = Infinity, nowMs, markedSeq = Infinity, unreadAtMs = nowMs }) {
   const { timer, created_at_ms: sentMs } = event;
   if (!timer || event.deleted_at_ms !== undefined) return event;
   const afterMs = timer.after_s * 1000;
   const isUnread = event.message_no > readNo || (event.seq > readSeq && !event.silent);
   const waits = timer.from === "reading" && event.sender_id !== me && isUnread;
   let atMs = event.disappears_at_ms ?? sentMs + afterMs + (waits ? UNREAD_MS_MAX : 0);
-  if (event.waits_for_reading && !waits) atMs = Math.min(atMs, nowMs + afterMs);
+  const readAtMs = event.seq <= markedSeq ? nowMs : Math.max(sentMs, unreadAtMs);
+  if (event.waits_for_reading && !waits) atMs = Math.min(atMs, readAtMs + afterMs);
   if (atMs <= nowMs) return disappeared(event, atMs);
   if (atMs === event.disappears_at_ms && waits === event.waits_for_reading) return event;
   return { ...event, disappears_at_ms: atMs, waits_for_reading: waits };

@@ -105,8 +105,9 @@ export class Writer {
   }
 
   /** The user's read position and the time, from which the timers of disappearing messages start. */
-  readerOf(/** @type {Conversation} */ { readNo, readSeq }) {
-    return { me: this.#core.userId, readNo, readSeq, nowMs: this.#core.clock.now() };
+  readerOf(/** @type {Conversation} */ { readNo, readSeq, markedSeq }) {
+    const { clock, userId: me } = this.#core;
+    return { me, readNo, readSeq, markedSeq, nowMs: clock.now(), unreadAtMs: clock.syncedAtMs() };
   }
 
   /**

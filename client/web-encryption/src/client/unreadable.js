@@ -45,7 +45,9 @@ export class UnreadableMessages {
       // Where an owner leaves, the next one is named too.
       return members.filter((it) => kind === "left" && it.role !== "owner");
     });
+    const isRead = event.seq <= (conversation?.others.readSeq ?? 0);
     return Object.values(session.users)
+      .filter(({ reports }) => !(reports && isRead))
       .filter(({ user, before }) => indexOf(event) < before && !changed.some((it) => isSameUser(it.user_id, user)))
       .map((it) => it.user);
   }

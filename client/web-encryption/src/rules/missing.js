@@ -21,8 +21,9 @@ import { ALL, noteUnreadable } from "./unreadable.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
 /**
- * The requester lacks the session below the index `before`, or all of it.
- * @typedef {{ from: import("./records.js").Address, id: string, conversation: string, before?: number }} Request
+ * The requester lacks the session below the index `before`, or all of it. With `reports`, its read mark passes no message that it
+ * cannot read without a report to the server (ADR 70).
+ * @typedef {{ from: import("./records.js").Address, id: string, conversation: string, before?: number, reports?: boolean }} Request
  */
 
 /** A session is requested again after each of these times, and then no more. */
@@ -67,8 +68,9 @@ export async function toBeAsked(/** @type {Transaction} */ tx) {
  * Requests these users' sessions that are due. One that cannot be requested still counts as attempted.
  * @param {Transaction} tx
  * @param {string[]} users
+ * @param {{ reports?: boolean }} [client] whether it reports what it cannot read
  */
-export async function ask(tx, users) {
+export async function ask(tx, users, { reports = false } = {}) {
   for (const missing of (await due(tx)).filter((it) => users.includes(it.owner.user))) {
     const { owner, conversation, id, isOlder, isFound, times } = missing;
     const before = (await inboundAt(tx, inboundKey(owner, id)))?.firstIndex;
@@ -82,6 +84,7 @@ export async function ask(tx, users) {
         session_id: id,
         device_id: owner.device,
         before,
+        reports: (reports && isOlder) || undefined,
       };
       await write(tx, { user: owner.user, device }, { type: "request", ...request });
     }
@@ -124,7 +127,7 @@ export async function answer(tx, request, members) {
   const session = await outboundOf(tx, id);
   const share = session && (session.shares[nameOf(from)] ?? (await lateShare(tx, session, from)));
   if (!isSameUser(from.user, tx.me.user))
-    await noteUnreadable(tx, id, from.user, Math.min(before, share?.fromIndex ?? ALL));
+    await noteUnreadable(tx, id, from.user, Math.min(before, share?.fromIndex ?? ALL), request);
   if (!share || share.fromIndex >= before || isWithin(tx, share.answeredAtMs, ANSWER_AGAIN_MS)) return;
   Object.assign(share, { isGiven: false, answeredAtMs: tx.nowMs });
   await give(tx, session);

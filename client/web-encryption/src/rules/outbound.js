@@ -103,7 +103,8 @@ async function noteReaders(tx, { id, shares }, members, index) {
   );
   for (const user of members.filter((it) => !isSameUser(it, tx.me.user))) {
     const before = (await unreadableIn(tx, id))?.users[internalUserId(user)]?.before ?? 0;
-    await noteUnreadable(tx, id, user, given.has(internalUserId(user)) ? Math.min(before, index) : ALL);
+    const isGiven = given.has(internalUserId(user));
+    await noteUnreadable(tx, id, user, isGiven ? Math.min(before, index) : ALL, { reports: isGiven });
   }
 }
 
@@ -116,7 +117,7 @@ export async function noteDelivery(tx, { to, session: id, outcome }) {
   const share = (await outboundOf(tx, id))?.shares[nameOf(to)];
   if (!share) return;
   const before = share.isRefused && (await unreadableIn(tx, id))?.users[internalUserId(to.user)]?.before;
-  if (outcome === "taken" && before) await noteUnreadable(tx, id, to.user, Math.min(before, share.fromIndex));
+  if (outcome === "taken" && before) await noteUnreadable(tx, id, to.user, Math.min(before, share.fromIndex), { reports: true });
   // The next message gives it again.
   if (outcome === "dropped") share.isGiven = false;
   share.isRefused = outcome !== "taken" || undefined;

@@ -8,7 +8,8 @@ import { pushBounded } from "./records.js";
 /**
  * @typedef {object} Unreadable
  * @property {string} id of a session of this user
- * @property {Record<string, { user: string, before: number }>} users each cannot read the messages below the index `before`
+ * @property {Record<string, { user: string, before: number, reports?: boolean }>} users each cannot read the messages below the
+ *   index `before`. With `reports`, that says nothing of messages that are marked as read: another device may have the key
  * @property {number[]} sentAgain the indexes of the messages that were sent again
  */
 
@@ -32,10 +33,12 @@ export const unreadableIn = async (tx, id) => (await unreadableOf(tx)).find((it)
  * @param {string} id
  * @param {string} user
  * @param {number} before
+ * @param {{ reports?: boolean }} [source] one without `reports` takes that from the record for good
  */
-export async function noteUnreadable(tx, id, user, before) {
+export async function noteUnreadable(tx, id, user, before, { reports = false } = {}) {
   if (before === 0) return void delete (await unreadableIn(tx, id))?.users[internalUserId(user)];
   let session = await unreadableIn(tx, id);
   if (!session) pushBounded(await unreadableOf(tx), (session = { id, users: {}, sentAgain: [] }), SESSIONS_MAX);
-  session.users[internalUserId(user)] = { user, before };
+  const earlier = session.users[internalUserId(user)] ?? { reports };
+  session.users[internalUserId(user)] = { user, before, ...(reports && earlier.reports && { reports }) };
 }

@@ -99,6 +99,11 @@ async fn read_marks_follow_the_screens_for_a_few_random_seeds() {
 }
 
 #[tokio::test]
-async fn read_marks_follow_the_screens_in_a_hundred_lives() {
-    run_reading_seeds("4 103").await;
+async fn read_marks_follow_the_screens_in_fifty_lives() {
+    run_reading_seeds("4 53").await;
+}
+
+#[tokio::test]
+async fn read_marks_follow_the_screens_in_fifty_more_lives() {
+    run_reading_seeds("54 103").await;
 }

@@ -56,6 +56,21 @@ async fn a_later_device_of_the_sender_shows_who_cannot_read_until_she_sends_a_co
     becomes("the old phone's token to be refused", 401, status).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_device_without_the_key_causes_a_notice_only_until_another_has_read() {
+    let cluster = cluster().await;
+    let (tara, carl) = (Phone::new(&cluster, "tara", "laptop").await, Phone::new(&cluster, "carl", "phone").await);
+    let chat = sends(&tara, &carl, "hello").await;
+    carl.shows(chat, &["hello"]).await;
+    let borrowed = Phone::new(&cluster, "carl", "borrowed").await;
+    message(&borrowed, chat, 1).await;
+    let id = message(&tara, chat, 1).await.id;
+    let shown = async || (tara.client.unreadable_by(id).unwrap(), message(&tara, chat, 1).await.status);
+    becomes("the notice", (vec![carl.user()], MessageStatus::Delivered), shown).await;
+    carl.client.see(chat, Seq::new(1)).unwrap();
+    becomes("its end", (vec![], MessageStatus::Read), shown).await;
+}
+
 #[tokio::test]
 async fn a_report_needs_two_members_and_reveals_no_block() {
     let cluster = cluster().await;
@@ -128,22 +143,22 @@ async fn a_supplied_secret_is_replaced_and_outlasts_its_loss_and_an_intruder() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_under_a_stolen_secret_is_replaced_and_never_used() {
+async fn a_backup_under_a_stolen_secret_is_never_used() {
     let cluster = cluster().await;
     let [stolen, current] = [1, 2].map(|byte| RecoveryKey::from([byte; 32]));
     let carl = Phone::new(&cluster, "carl", "phone").await;
-    let supply = || carl.client.supply_secret(&current, std::slice::from_ref(&stolen)).unwrap();
-    supply();
+    let supply = || carl.client.supply_secret(&current, std::slice::from_ref(&stolen));
+    supply().unwrap();
     go_offline(&carl).await;
     let thief = Phone::new(&cluster, "carl", "thief").await;
     thief.client.create_backup_with(&stolen).unwrap();
     go_offline(&thief).await;
     carl.client.set_stage(Stage::Foreground);
     eventually("the question", async || carl.client.backup_replacement().ok()?).await;
-    supply();
-    let tablet = Phone::new(&cluster, "carl", "tablet").await;
-    assert!(tablet.client.supply_secret(&stolen, &[]).is_err());
-    tablet.client.supply_secret(&current, &[]).unwrap();
+    // The thief's device has retired the current secret, so only a new one helps.
+    assert!(supply().is_err());
+    assert_eq!(carl.client.not_in_backup().unwrap(), None);
+    assert!(carl.client.backup_replacement().unwrap().is_some());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -147,7 +147,7 @@ async fn a_device_that_is_unused_for_30_days_makes_room_and_the_recovery_device_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_message_without_its_key_stays_unread_only_if_there_is_a_backup() {
+async fn a_message_without_its_key_stays_unread_until_it_is_restored_or_skipped() {
     let cluster = cluster().await;
     let ana = Device::new(&cluster, "ana", "phone").await;
     for (name, has_backup) in [("bea", true), ("caro", false)] {
@@ -161,12 +161,13 @@ async fn a_message_without_its_key_stays_unread_only_if_there_is_a_backup() {
         eventually("the message", async || new.texts(conversation).pop()).await;
         let unread = || new.client.conversation(conversation).unwrap().unwrap().unread;
         new.client.see(conversation, Seq::new(1)).unwrap();
+        assert_eq!((new.client.has_backup().unwrap(), unread()), (has_backup, 1));
         if let Some(key) = key {
-            assert!(new.client.has_backup().unwrap());
-            assert_eq!(unread(), 1);
             new.client.restore_backup(&key.to_string()).unwrap();
             new.shows(conversation, &["for the old phone"]).await;
             new.client.see(conversation, Seq::new(1)).unwrap();
+        } else {
+            new.client.mark_as_read(conversation).unwrap();
         }
         eventually("the message to be read", async || (unread() == 0).then_some(())).await;
     }

@@ -57,7 +57,9 @@ fn picture(name: &str) -> PathBuf {
 /// Errors other than those of connections that the test itself cut.
 async fn unexpected_errors(page: &Page) -> Vec<String> {
     let requests = ["WebSocket connection to", "in CLOSING or CLOSED", "/v1/poll", "/v1/openapi.json", "/elements.js)"];
-    let errors = page.errors().await;
+    let mut errors = page.errors().await;
+    // That is how the page learns that the user has no recovery key.
+    errors.retain(|error| !(error.contains("404") && error.ends_with("/v1/keys/backup)")));
     errors.into_iter().filter(|error| !requests.iter().any(|request| error.contains(request))).collect()
 }
 

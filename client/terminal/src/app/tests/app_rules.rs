@@ -5,8 +5,9 @@ use tertulia_client::StreamedMessage;
 use super::*;
 
 fn feed_page(rig: &mut Rig, summary: Option<ConversationSummary>, streams: Vec<StreamedMessage>) {
-    let (messages, failed, names, confirmed) = Default::default();
-    let page = Page { conversation: direct(), summary, messages, streams, is_all: true, failed, names, confirmed };
+    let (messages, failed, names, confirmed, unreadable) = Default::default();
+    let page =
+        Page { conversation: direct(), summary, messages, streams, is_all: true, failed, names, confirmed, unreadable };
     rig.feed(Event::Answered(Answer::Page(Box::new(page))));
 }
 

@@ -235,11 +235,32 @@ fn an_encrypted_group_shows_which_member_additions_are_confirmed() {
     let by = |is_verified| Authorship { device: KeyDeviceId::from_u128(1), is_verified, added_at_ms: Some(NOW_MS) };
     let confirmed = vec![(MessageId(1), by(true)), (MessageId(2), by(false))];
     let (summary, failed, names) = (Some(encrypting(&messages)), Vec::new(), Vec::new());
-    let page =
-        Page { conversation: direct(), summary, messages, is_all: true, failed, names, confirmed, streams: Vec::new() };
+    let page = Page {
+        conversation: direct(),
+        summary,
+        messages,
+        is_all: true,
+        failed,
+        names,
+        confirmed,
+        unreadable: Vec::new(),
+        streams: Vec::new(),
+    };
     rig.feed(Event::Answered(Answer::Page(Box::new(page))));
     for words in ["by a verified device, 2026-11-28 14:00", "by an unverified device", "! no device has confirmed this"]
     {
         assert!(rig.shows(words), "{words}: {:#?}", rig.screen());
     }
+}
+
+#[test]
+fn a_message_names_who_cannot_read_it() {
+    let messages = vec![text_message(1, ANA, "hola")];
+    let mut rig = Rig::chatting(80, 24, messages.clone());
+    let (summary, unreadable) = (Some(summary(direct(), &messages, 0)), vec![(messages[0].id, BRUNO)]);
+    let (failed, names, confirmed, streams) = Default::default();
+    let page =
+        Page { conversation: direct(), summary, messages, streams, is_all: true, failed, names, confirmed, unreadable };
+    rig.feed(Event::Answered(Answer::Page(Box::new(page))));
+    assert!(rig.shows("bruno cannot read this (/again)"), "{:#?}", rig.screen());
 }

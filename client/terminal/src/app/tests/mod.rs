@@ -182,6 +182,7 @@ impl Rig {
             failed,
             names,
             confirmed: Vec::new(),
+            unreadable: Vec::new(),
             streams: Vec::new(),
         };
         self.feed(Event::Answered(Answer::Page(Box::new(page))));
