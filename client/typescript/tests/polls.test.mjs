@@ -315,3 +315,21 @@ test("a vote that was cast offline does not count for a question that was edited
     ["conflict", [kept.id]],
   );
 });
+
+test("a poll is read again when a vote was erased while the device was offline", async (t) => {
+  const { server, connect, open } = await stage(t);
+  const log = server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
+  const resultOf = (count) => ({ reactions: [{ emoji: "1. Pizza", count, mine: false }], poll: { voters: count } });
+  const poll = server.commit(log, ANA, plain(lunch(false)));
+  const client = await connect(await open({ previews: false }));
+  const held = () => client.conversation(CONVERSATION)?.log.find(poll.id);
+  await until("the poll", held);
+  await client.stop();
+  const about = { message_id: poll.id, message_seq: poll.seq };
+  server.commit(log, ANA, { ...about, kind: "reaction", emoji: "1. Pizza", change: "add", count: 2, poll: { voters: 2 } });
+  const erased = server.commit(log, BRUNO, { ...about, kind: "unknown" });
+  Object.assign(poll, resultOf(1));
+  await connect(client);
+  await until("the events", () => client.conversation(CONVERSATION).log.lastSeq === erased.seq);
+  await until("the result", () => held().reactions[0].count === 1);
+});

@@ -35,11 +35,12 @@ test("a room that another's listener closes stays closed", () => {
 });
 
 /** A room with a pinned poll, and the commands that its session has sent. */
-function watched({ userId = "me", refuses = () => false, page } = {}) {
+function watched({ userId = "me", refuses = () => false, page, history } = {}) {
   const asked = [];
   const request = async (_, data) => {
     asked.push(data);
     if (refuses(data)) throw failure("bad_request", "unknown field");
+    return { events: history };
   };
   const rooms = new Rooms({ clock: new Clock("", null), connection: { request }, userId });
   const [room, common] = [rooms.watch("R"), { conversation_id: "R", viewers: 1_000 }];
@@ -81,6 +82,14 @@ test("others' votes are not a visitor's own, and a shadowed user's second vote r
     room.pinned[0].reactions.map((it) => it.mine),
     [false, true],
   );
+});
+
+test("an older poll that is pinned shows the viewer's own vote", async () => {
+  const poll = (mine) => ({ ...message(1), poll: state(1), reactions: [{ emoji: "1.", count: 1, mine }] });
+  const { room, update } = watched({ page: { events: [message(2)], last_seq: 2 }, history: [poll(true)] });
+  update({ viewers: 1, pinned: { events: [poll(false)], last_seq: 2 } });
+  await new Promise((resolve) => room.on("change", resolve));
+  assert.equal(room.pinned[0].reactions[0].mine, true);
 });
 
 test("a router that knows no totals is asked again without them", async () => {

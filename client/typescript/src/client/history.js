@@ -61,6 +61,24 @@ export class History {
     this.#size = new PageSize(parts.connection);
   }
 
+  /**
+   * Reads again the polls whose events have lost their content, as by an erasure. The totals in other votes included those.
+   * @param {Conversation} conversation
+   * @param {Event[]} events new ones
+   */
+  async recount(conversation, events) {
+    const { id: conversation_id, log } = conversation;
+    const targets = new Set(events.filter((it) => it.kind === "unknown").map((it) => log.find(it.message_id ?? "")));
+    for (const poll of targets) {
+      if (!poll?.poll) continue;
+      const query = { conversation_id, before_seq: poll.seq + 1, limit: 1 };
+      const page = await patiently(() => this.#parts.connection.request("history", query));
+      if (page.events[0]) log.replace(page.events[0], page.last_seq);
+      this.#parts.absorb(conversation, []);
+      this.#parts.changed();
+    }
+  }
+
   /** A screenful for a conversation that is shown. */
   fill(/** @type {Conversation} */ conversation) {
     const { log } = conversation;

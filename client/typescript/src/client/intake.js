@@ -7,6 +7,7 @@
 import { isReading, reopens } from "../model/conversation.js";
 import { directConversationId, isDirectId } from "../model/ids.js";
 import { outlasts } from "../model/summary.js";
+import { report } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Event} Event */
@@ -151,6 +152,7 @@ export class Intake {
     if (answeredSeq > conversation.told.readSeq) marker.read(conversation, answeredSeq);
     touched(conversation);
     if (events.length > 0) history.preview([conversation]);
+    history.recount(conversation, events).catch((error) => report("history", error));
     if (isNew && conversation === shown()) members.load(conversation);
     if (isNew && conversation.peerId) presence.refresh(conversation.peerId);
   }

@@ -130,6 +130,21 @@ export class Log {
     return isChanged;
   }
 
+  /**
+   * Replaces a message by another read of it.
+   * @param {Event} message
+   * @param {number} asOf
+   */
+  replace(message, asOf) {
+    const { id, seq } = message;
+    const [index, held] = [seq - this.firstSeq, this.find(id)];
+    if (!held || held.deleted_at_ms !== undefined) return;
+    const { disappears_at_ms, waits_for_reading } = held;
+    this.#events[index] = held.timer ? { ...message, disappears_at_ms, waits_for_reading } : message;
+    this.#asOf[index] = asOf;
+    for (const event of this.after(asOf)) if (targetOf(event)?.id === id) this.#apply(event);
+  }
+
   /** Forgets the oldest events beyond `count`. */
   trim(/** @type {number} */ count) {
     const surplus = this.#events.length - count;

@@ -1,7 +1,7 @@
 // What a room's pushes make of its messages, and of the names, files and streams that belong to them.
 
 import { withDelta } from "../model/deltas.js";
-import { patiently, report } from "../client/patience.js";
+import { patiently, report, sleep } from "../client/patience.js";
 import { Emitter } from "../events.js";
 import { timed } from "../model/disappear.js";
 import { MessageWindow } from "./window.js";
@@ -14,6 +14,8 @@ const PAGE_EVENTS = 50;
 /** In a larger room, a request that all viewers make at once would overload the store. */
 export const SMALL_ROOM_VIEWERS_MAX = 100;
 const OWN_REACTIONS_EVENTS = 200;
+/** The time between two viewers' requests for their own votes. */
+const READ_EVERY_MS = 2;
 const TIMER_MAX_MS = 3_600_000;
 /** A link to a file that expires sooner is replaced. */
 export const LINK_MARGIN_MS = 60_000;
@@ -89,7 +91,10 @@ export class RoomFeed {
       this.settings = event.settings ?? this.settings;
       if (event.settings) this.#keepPinned();
     }
+    const held = this.window.pinned;
     if (update.pinned) this.#keepPinned(update.pinned);
+    for (const pin of this.#session.userId ? this.window.pinned : [])
+      if (pin.poll?.voters && !held.includes(pin)) this.#loadOwnVotes(pin, update.viewers).catch((error) => report("history", error));
     if (update.own_votes) this.#markOwn(update.own_votes);
     this.#take(update);
     this.onUpdate?.({ ...update, events });
@@ -136,12 +141,18 @@ export class RoomFeed {
   }
 
   /** A page is the same for all viewers, so it does not show which reactions are the user's. */
-  async #loadOwnReactions(/** @type {number} */ lastSeq) {
-    const { events } = await this.#history(lastSeq + 1, OWN_REACTIONS_EVENTS);
+  async #loadOwnReactions(/** @type {number} */ lastSeq, limit = OWN_REACTIONS_EVENTS) {
+    const { events } = await this.#history(lastSeq + 1, limit);
     const ownOf = (/** @type {Event} */ { id, reactions = [] }) =>
       reactions.flatMap(({ emoji, mine }) => (mine ? { message_id: id, emoji } : []));
     this.#markOwn(events.flatMap(ownOf));
     this.#changed();
+  }
+
+  /** For an older poll that was pinned. The viewers spread their requests. */
+  async #loadOwnVotes(/** @type {Event} */ poll, /** @type {number} */ viewers) {
+    await sleep(Math.random() * viewers * READ_EVERY_MS);
+    if (this.state === "watching") await this.#loadOwnReactions(poll.seq, 1);
   }
 
   #markOwn(/** @type {{ message_id: string, emoji: string }[]} */ reactions) {

@@ -186,7 +186,8 @@ impl Room {
             }
             Step::Merge { from, into } => {
                 (self.users[from], self.users[into]) = (Standing::Gone, Standing::Heir(from));
-                self.messages.iter_mut().filter(|it| it.has_voted(into)).for_each(|it| it.drop_votes(from));
+                let open = self.messages.iter_mut().filter(|it| !it.is_closed());
+                open.filter(|it| it.has_voted(into)).for_each(|it| it.drop_votes(from));
             }
             Step::Reload(_) => {}
         }

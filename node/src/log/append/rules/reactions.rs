@@ -162,7 +162,7 @@ fn check_poll(
 ) -> Result<(), Refusal> {
     let is_closed = message.state.closed;
     if let Some(Withdrawal::Merge(heir)) = append.withdrawal() {
-        let has_both = meaning == Meaning::Vote && message.votes_of(heir).next().is_some();
+        let has_both = meaning == Meaning::Vote && !is_closed && message.votes_of(heir).next().is_some();
         return has_both.then_some(()).ok_or_else(|| Refusal::NoChange("the reaction stays".into()));
     }
     let is_of_server = append.withdrawal() == Some(Withdrawal::Erasure)
