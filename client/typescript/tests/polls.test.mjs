@@ -326,7 +326,14 @@ test("a poll is read again when a vote was erased while the device was offline",
   await until("the poll", held);
   await client.stop();
   const about = { message_id: poll.id, message_seq: poll.seq };
-  server.commit(log, ANA, { ...about, kind: "reaction", emoji: "1. Pizza", change: "add", count: 2, poll: { voters: 2 } });
+  server.commit(log, ANA, {
+    ...about,
+    kind: "reaction",
+    emoji: "1. Pizza",
+    change: "add",
+    count: 2,
+    poll: { voters: 2 },
+  });
   const erased = server.commit(log, BRUNO, { ...about, kind: "unknown" });
   Object.assign(poll, resultOf(1));
   await connect(client);

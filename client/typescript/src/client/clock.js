@@ -77,7 +77,8 @@ export class Clock {
   }
 
   async keep() {
-    if (this.#offsetMs !== null) await this.#store?.set(this.#key, JSON.stringify([this.#offsetMs, this.now(), this.syncedAtMs()]));
+    if (this.#offsetMs !== null)
+      await this.#store?.set(this.#key, JSON.stringify([this.#offsetMs, this.now(), this.syncedAtMs()]));
   }
 
   #set(/** @type {number} */ atMs) {

@@ -94,7 +94,8 @@ export class RoomFeed {
     const held = this.window.pinned;
     if (update.pinned) this.#keepPinned(update.pinned);
     for (const pin of this.#session.userId ? this.window.pinned : [])
-      if (pin.poll?.voters && !held.includes(pin)) this.#loadOwnVotes(pin, update.viewers).catch((error) => report("history", error));
+      if (pin.poll?.voters && !held.includes(pin))
+        this.#loadOwnVotes(pin, update.viewers).catch((error) => report("history", error));
     if (update.own_votes) this.#markOwn(update.own_votes);
     this.#take(update);
     this.onUpdate?.({ ...update, events });

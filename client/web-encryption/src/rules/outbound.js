@@ -117,7 +117,8 @@ export async function noteDelivery(tx, { to, session: id, outcome }) {
   const share = (await outboundOf(tx, id))?.shares[nameOf(to)];
   if (!share) return;
   const before = share.isRefused && (await unreadableIn(tx, id))?.users[internalUserId(to.user)]?.before;
-  if (outcome === "taken" && before) await noteUnreadable(tx, id, to.user, Math.min(before, share.fromIndex), { reports: true });
+  if (outcome === "taken" && before)
+    await noteUnreadable(tx, id, to.user, Math.min(before, share.fromIndex), { reports: true });
   // The next message gives it again.
   if (outcome === "dropped") share.isGiven = false;
   share.isRefused = outcome !== "taken" || undefined;

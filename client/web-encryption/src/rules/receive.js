@@ -129,7 +129,11 @@ async function take(tx, from, body) {
     await takeSession(tx, from, body);
   } else if (type === "request" && isText(session_id, DIGEST_BYTES)) {
     const before = Number.isInteger(body.before) && body.before >= 0 ? body.before : undefined;
-    await noteRequest(tx, { from, id: session_id, conversation, before, reports: body.reports === true }, isId(device_id) ? device_id : tx.me.device);
+    await noteRequest(
+      tx,
+      { from, id: session_id, conversation, before, reports: body.reports === true },
+      isId(device_id) ? device_id : tx.me.device,
+    );
   } else if (type === "added" && isText(digest, DIGEST_BYTES) && Number.isSafeInteger(at_ms)) {
     await keepConfirmation(tx, from.user, { digest, device: from.device, atMs: at_ms });
   }
