@@ -92,7 +92,7 @@ export const scenes = {
     await phone.tap("The numbers match", /^Tablet.*approved$/, "Remove device");
     await phone
       .role("dialog", "Tablet")
-      .getByText(/may stay signed in/)
+      .getByText(/same sign-in as this device/)
       .waitFor();
     await phone.see("encryption-device-removal");
     await phone.tap("Remove device");
