@@ -9,6 +9,9 @@ export class Clock {
     now(): number;
     /** What `Date.now()` will be at this time of the server. */
     onDevice(serverMs: number): number;
+    /** When the client last had all of the server's changes. */
+    syncedAtMs(): number;
+    setSynced(isSynced: boolean): void;
     welcomed({ now_ms: nowMs }: import("../protocol.js").Welcome): void;
     load(): Promise<void>;
     keep(): Promise<void>;

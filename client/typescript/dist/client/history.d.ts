@@ -1,6 +1,12 @@
 export class History {
     /** @param {HistoryParts} parts */
     constructor(parts: HistoryParts);
+    /**
+     * Reads again the polls whose events have lost their content, as by an erasure. The totals in other votes included those.
+     * @param {Conversation} conversation
+     * @param {Event[]} events new ones
+     */
+    recount(conversation: Conversation, events: Event[]): Promise<void>;
     /** A screenful for a conversation that is shown. */
     fill(conversation: Conversation): void;
     /** The newest events of conversations: at once for the top of the list, then one by one. */

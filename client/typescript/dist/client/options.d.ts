@@ -40,7 +40,7 @@
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
- * @property {{ by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
+ * @property {{ isReporting?: boolean, by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
  *   cannot read the user's messages, with what the server has of that
  */
 /**
@@ -222,6 +222,7 @@ export type EncryptionHost = {
      * cannot read the user's messages, with what the server has of that
      */
     unreadable?: {
+        isReporting?: boolean;
         by(message: Event): string[];
         sentAgain(message: Event, readers: string[]): Promise<void>;
     } | undefined;

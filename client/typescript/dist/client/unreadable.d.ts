@@ -5,6 +5,8 @@ export class UnreadableReports {
      */
     constructor(core: import("./core.js").Core, userKey: string);
     load(): Promise<void>;
+    /** Whether the server keeps reports. */
+    get isReporting(): boolean;
     /** How far the server may know that the user has read. */
     sendableSeq({ id, readSeq }: Conversation, seq?: number): number;
     /** Call it before the mark moves. */

@@ -47,6 +47,12 @@ export class Log {
      * @param {(event: Event) => Event} change
      */
     change(change: (event: Event) => Event): boolean;
+    /**
+     * Replaces a message by another read of it.
+     * @param {Event} message
+     * @param {number} asOf
+     */
+    replace(message: Event, asOf: number): void;
     /** Forgets the oldest events beyond `count`. */
     trim(count: number): void;
     /**

@@ -33,11 +33,13 @@ export class Writer {
      */
     change(id: string, work: (log: StoredLog) => Promise<void>): Promise<void>;
     /** The user's read position and the time, from which the timers of disappearing messages start. */
-    readerOf({ readNo, readSeq }: Conversation): {
+    readerOf({ readNo, readSeq, markedSeq }: Conversation): {
         me: string;
         readNo: number;
         readSeq: number;
+        markedSeq: number;
         nowMs: number;
+        unreadAtMs: number;
     };
     #private;
 }
