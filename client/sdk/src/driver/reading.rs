@@ -167,7 +167,7 @@ impl Driver {
     pub(super) fn report_answered(&mut self, answer: Result<Reply, RequestFailure>) {
         let Some(report) = self.reading.in_flight.take() else { return };
         let changes = match answer {
-            Ok(Reply::Kept(kept)) => vec![Change::Kept(kept.into())],
+            Ok(Reply::Kept(kept)) => vec![Change::Kept(kept)],
             // One of the two users has left.
             Err(RequestFailure::Refused(error)) if !error.retryable => Vec::new(),
             _ => return self.reading.retry_at = Some(Instant::now() + RETRY_DELAY),
