@@ -11,7 +11,7 @@ use std::{collections::BTreeMap, env, fs};
 
 use self::{
     piles::{Piles, Place},
-    work::Work,
+    work::{Work, wait_for_batches},
 };
 use super::{
     assert_none,
@@ -108,7 +108,10 @@ fn places(surface: Surface, row: &Row) -> impl Iterator<Item = Place> {
 
 async fn check([small, large]: [&mut Piles; 2], what: (Surface, &Row, Place), may_grow: MayGrow) -> Option<String> {
     let (mut cheapest, mut growth) = (None::<[Work; 2]>, None);
-    for _ in 0..ATTEMPTS {
+    for attempt in 1..=ATTEMPTS {
+        if attempt == ATTEMPTS {
+            wait_for_batches(&large.stage).await;
+        }
         let works = match tokio::join!(perform(small, what), perform(large, what)) {
             (Ok(small), Ok(large)) => [small, large],
             (Err(refusal), _) | (_, Err(refusal)) => return Some(format!("everybody is refused: {refusal}")),

@@ -8,12 +8,14 @@ use std::{
 
 use serde_json::Value;
 use tertulia_test_support::Member;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::safety::access::stage::Stage;
 
 /// The work of a request has ended once Postgres has logged nothing for this long.
 const QUIET: Duration = Duration::from_millis(60);
+const BATCH_PAUSE: Duration = Duration::from_secs(1);
+const BATCHES_MAX: Duration = Duration::from_secs(15);
 
 /// The name of each count, and by how much it may exceed the double.
 const COUNTS: [(&str, u64); 3] = [("statements", 8), ("rows and index entries", 30), ("pages", 50)];
@@ -127,11 +129,20 @@ impl Work {
 
 /// Returns the length of Postgres's log.
 pub async fn wait_until_quiet(stage: &Stage) -> u64 {
+    wait_until_quiet_for(stage, QUIET).await
+}
+
+/// An earlier request can have left work that goes on in batches, as when a room's followers all stop.
+pub async fn wait_for_batches(stage: &Stage) {
+    let _ = timeout(BATCHES_MAX, wait_until_quiet_for(stage, BATCH_PAUSE)).await;
+}
+
+async fn wait_until_quiet_for(stage: &Stage, quiet: Duration) -> u64 {
     let length = || fs::metadata(stage.cluster.log_path(Member::Postgres)).unwrap().len();
     let busy = "SELECT 1 FROM pg_stat_activity WHERE state = 'active' AND application_name LIKE 'tertulia node%'";
     loop {
         let before = length();
-        sleep(QUIET).await;
+        sleep(quiet).await;
         if stage.store.query(busy, &[]).await.unwrap().is_empty() && length() == before {
             return before;
         }
