@@ -108,5 +108,6 @@ test("somebody who replaces the recovery key gets no key, and is signed out", as
   assert.notEqual(await recoveryId(), hidden);
   assert.ok(await isRefused(withToken(carl, "intruder")), "also with a refreshed token, although it was offline");
   assert.equal((await carl.call("GET", "/v1/keys/devices")).devices.length, 1);
+  await notice.getByText("Your account has a new device.").waitFor({ state: "hidden" });
   await notice.waitFor({ state: "hidden" });
 });

@@ -187,7 +187,10 @@ function newKeysView(client, encryption) {
       await signOutOthers();
       for (const { id, isVerified } of await devices.otherDevices(client, encryption))
         if (!isVerified) await encryption.devices.forget(id);
-      return await encryption.rejectReplacement?.();
+      const key = await encryption.rejectReplacement?.();
+      // Until the list is fetched, it has the other's recovery device as a new one.
+      await encryption.devices.of(client.userId).catch(() => {});
+      return key;
     } finally {
       await reload().catch(() => {});
     }
