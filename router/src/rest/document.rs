@@ -147,6 +147,7 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(key_devices::put_key_device, key_devices::remove_key_device))
         .routes(routes!(key_devices::list_key_devices))
         .routes(routes!(key_devices::query_keys))
+        .routes(routes!(key_devices::query_device_ids))
         .routes(routes!(key_devices::claim_keys))
         .routes(routes!(device_messages::send_device_messages))
         .routes(routes!(device_messages::get_device_messages, device_messages::acknowledge_device_messages))

@@ -165,8 +165,9 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
     request.extensions_mut().insert(left.clone());
     let permit_cell = PermitCell::default();
     request.extensions_mut().insert(permit_cell.clone());
-    // `/v1/keys/query` only reads. It is a POST because its input is too long for a URL.
-    let kind = if method.is_safe() || path == "/v1/keys/query" { RequestKind::Read } else { RequestKind::Change };
+    // These only read. Each is a POST because its input is too long for a URL.
+    let is_query = ["/v1/keys/query", "/v1/keys/device-ids"].contains(&&*path);
+    let kind = if method.is_safe() || is_query { RequestKind::Read } else { RequestKind::Change };
     let audit = Audit {
         auditor: &api.auditor,
         recent_uses: &api.recent_uses,

@@ -116,6 +116,10 @@ pub fn key_users() -> ArrayBuilder {
     users(limits::KEYS_QUERY_USERS_MAX)
 }
 
+pub fn encrypted_members() -> ArrayBuilder {
+    users(limits::ENCRYPTED_MEMBERS_MAX as usize)
+}
+
 pub fn device_message() -> ObjectBuilder {
     opaque(limits::DEVICE_MESSAGE_BYTES).description(Some("Opaque to the server."))
 }

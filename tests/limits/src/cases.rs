@@ -238,6 +238,7 @@ pub const CASES: &[Case] = cases! {
         "fallback_key.key": KEY_BYTES, Text;
     }
     "POST /v1/keys/query" { "user_ids": KEYS_QUERY_USERS_MAX, Users; }
+    "POST /v1/keys/device-ids" { "user_ids": ENCRYPTED_MEMBERS_MAX, Users; }
     "POST /v1/keys/claim" { "devices": KEYS_CLAIM_DEVICES_MAX, Copies("device_id"); }
     "POST /v1/keys/messages" {
         "messages": DEVICE_MESSAGES_MAX, Copies("id");

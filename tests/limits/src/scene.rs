@@ -102,7 +102,11 @@ impl Scene {
             })),
             "thread:get" | "reaction:list" => in_group(json!({ "message_id": message })),
             "sync" => json!({ "rev": 0 }),
-            "profile:get" | "presence:subscribe" | "presence:unsubscribe" | "POST /v1/keys/query" => {
+            "profile:get"
+            | "presence:subscribe"
+            | "presence:unsubscribe"
+            | "POST /v1/keys/query"
+            | "POST /v1/keys/device-ids" => {
                 json!({ "user_ids": [id] })
             }
             "profile:sync" => json!({ "users": [{ "user_id": id }] }),

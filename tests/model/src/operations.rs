@@ -175,6 +175,7 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
             "PUT /v1/keys/devices/{device_id}",
             "DELETE /v1/keys/devices/{device_id}",
             "POST /v1/keys/query",
+            "POST /v1/keys/device-ids",
             "POST /v1/keys/claim",
             "POST /v1/keys/messages",
             "GET /v1/keys/messages/{device_id}",

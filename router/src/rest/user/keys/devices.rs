@@ -12,7 +12,7 @@ use tertulia_wire::{
         Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, READING, RECOVERY_DEVICES,
         SignedKey, call,
     },
-    limits::KEYS_QUERY_USERS_MAX,
+    limits::{ENCRYPTED_MEMBERS_MAX, KEYS_QUERY_USERS_MAX},
 };
 use utoipa::ToSchema;
 
@@ -126,6 +126,27 @@ pub struct KeyDevice {
     signature: String,
 }
 
+/// The users whose devices' ids to return.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceIdsQuery {
+    #[schema(schema_with = schemas::encrypted_members)]
+    user_ids: Vec<UserId>,
+}
+
+/// The ids of devices that have keys. A user who is not listed has none.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DeviceIds {
+    users: Vec<UserDeviceIds>,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub struct UserDeviceIds {
+    user_id: UserId,
+    /// Includes the recovery device.
+    device_ids: Vec<KeyDeviceId>,
+}
+
 /// The devices to claim keys for.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -222,9 +243,30 @@ pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) ->
 #[utoipa::path(post, path = "/v1/keys/query", tag = "Keys", request_body = KeysQuery,
     responses((status = 200, description = "The devices", body = KeyDevices)))]
 pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Json<KeyDevices>, Problem> {
-    let mut users: Vec<UserId> = BTreeSet::from_iter(body.user_ids).into_iter().collect();
-    if !(1..=KEYS_QUERY_USERS_MAX).contains(&users.len()) {
-        let detail = format!("`user_ids`: expected 1 to {KEYS_QUERY_USERS_MAX} users, got {}", users.len());
+    let mut devices = visible_devices(&user, body.user_ids, KEYS_QUERY_USERS_MAX).await?;
+    devices.retain(|it| body.recovery == Some(true) || !it.device_id.is_recovery());
+    Ok(Json(KeyDevices { devices }))
+}
+
+/// Find the ids of users' devices
+///
+/// Like finding users' devices, but without the keys, and for a whole group at once. Use it to check cached lists before
+/// each message.
+#[utoipa::path(post, path = "/v1/keys/device-ids", tag = "Keys", request_body = DeviceIdsQuery,
+    responses((status = 200, description = "The ids", body = DeviceIds)))]
+pub async fn query_device_ids(user: AsUser, Body(body): Body<DeviceIdsQuery>) -> Result<Json<DeviceIds>, Problem> {
+    let devices = visible_devices(&user, body.user_ids, ENCRYPTED_MEMBERS_MAX as usize).await?;
+    let users = devices
+        .chunk_by(|one, next| one.user_id == next.user_id)
+        .map(|own| UserDeviceIds { user_id: own[0].user_id, device_ids: own.iter().map(|it| it.device_id).collect() });
+    Ok(Json(DeviceIds { users: users.collect() }))
+}
+
+/// The devices of those of at most `max` users who are not strangers to the caller, sorted by user.
+async fn visible_devices(user: &AsUser, users: Vec<UserId>, max: usize) -> Result<Vec<KeyDevice>, Problem> {
+    let mut users: Vec<UserId> = BTreeSet::from_iter(users).into_iter().collect();
+    if !(1..=max).contains(&users.len()) {
+        let detail = format!("`user_ids`: expected 1 to {max} users, got {}", users.len());
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
     let ask = user.ask();
@@ -232,9 +274,8 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     let strangers = ask.strangers(user.id(), &users, Approach::LookUp).await?;
     users.retain(|user| !strangers.contains(user));
     let mut devices = Vec::from_iter(ask.key_devices(&users).await?.into_iter().map(KeyDevice::from));
-    devices.retain(|it| body.recovery == Some(true) || !it.device_id.is_recovery());
     devices.sort_unstable_by_key(|it| (it.user_id, it.device_id));
-    Ok(Json(KeyDevices { devices }))
+    Ok(devices)
 }
 
 /// Claim keys of devices

@@ -17,9 +17,12 @@ async fn access_to_ana(user: &Caller<'_>) -> [bool; 4] {
     let claim = json!({ "devices": [{ "user_id": "ana", "device_id": DEVICE }] });
     let message =
         json!({ "id": DEVICE, "user_id": "ana", "device_id": DEVICE, "sender_device_id": DEVICE, "body": "x" });
+    let query = json!({ "user_ids": ["ana"] });
+    let has_devices = user.ok("POST", "/keys/query", query.clone()).await != json!({ "devices": [] });
+    assert_eq!(user.ok("POST", "/keys/device-ids", query).await != json!({ "users": [] }), has_devices);
     [
         user.ask("GET", "/users/ana", Value::Null).await.0 != 404,
-        user.ok("POST", "/keys/query", json!({ "user_ids": ["ana"] })).await != json!({ "devices": [] }),
+        has_devices,
         user.ok("POST", "/keys/claim", claim).await != json!({ "keys": [], "unavailable": [] }),
         user.ok("POST", "/keys/messages", json!({ "messages": [message] })).await["results"][0]["status"]
             != "not_found",

@@ -59,6 +59,7 @@ fn counted(key: &str) -> &'static [&'static str] {
             "PUT /v1/keys/devices/{device_id}",
             "DELETE /v1/keys/devices/{device_id}",
             "POST /v1/keys/query",
+            "POST /v1/keys/device-ids",
             "POST /v1/keys/claim",
             "POST /v1/keys/messages",
             "POST /v1/keys/backup/entries",
