@@ -89,7 +89,14 @@ for (const hasSid of [true, false]) {
     await see(phone, "backup-paused");
     assert.deepEqual(await entries(), before);
     for (const name of ["Review", "Create a new recovery key"]) await press(phone, name);
-    await keepKey(phone);
+
+    // The page closes before he has saved it.
+    const key = await phone.getByTestId("recovery-key").innerText();
+    await phone.reload();
+    await notice.getByText("Save your new recovery key.").waitFor();
+    await see(phone, "key-unconfirmed");
+    await press(phone, "Review");
+    assert.equal(await keepKey(phone), key);
     await notice.waitFor({ state: "hidden" });
   });
 }

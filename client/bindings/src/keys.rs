@@ -124,8 +124,7 @@ impl TertuliaClient {
         })
     }
 
-    /// Starts a key backup, replacing any earlier one. Returns the recovery key, which is stored nowhere: the user must
-    /// save it. Needs a connection.
+    /// Like `create_recovery_key`, but the key is stored nowhere. So it is lost if the app ends before the user has saved it.
     pub fn create_backup(&self) -> Fallible<String> {
         Ok(self.0.create_backup()?.to_string())
     }

@@ -1,4 +1,4 @@
-//! The exported API for a secret that the app supplies, a replaced backup, and a lost device.
+//! The exported API for a new recovery key, a secret that the app supplies, a replaced backup, and a lost device.
 
 use std::time::Duration;
 
@@ -31,6 +31,23 @@ fn key_of(secret: Vec<u8>) -> Result<RecoveryKey, ClientError> {
 
 #[uniffi::export]
 impl TertuliaClient {
+    /// Starts a key backup, replacing any earlier one. Returns the recovery key, which the user must save. This device
+    /// keeps it until `confirm_recovery_key`. Needs a connection.
+    pub fn create_recovery_key(&self) -> Fallible<String> {
+        Ok(self.0.create_recovery_key()?.to_string())
+    }
+
+    /// The key from `create_recovery_key`, until it is confirmed, entered or replaced. Show it again. Ask at each start,
+    /// before a sign-out, and after the event `Devices` for this user.
+    pub fn unconfirmed_recovery_key(&self) -> Fallible<Option<String>> {
+        Ok(self.0.unconfirmed_recovery_key()?.map(|it| it.to_string()))
+    }
+
+    /// Records that the user has saved the new recovery key, and erases it from this device.
+    pub fn confirm_recovery_key(&self) -> Fallible<()> {
+        Ok(self.0.confirm_recovery_key()?)
+    }
+
     /// Sets up or restores recovery with the app's secret of 32 random bytes. Call it at each start once online, and
     /// after `BackupReplaced`. To replace the secret, pass the old ones in `earlier`. Fails with `wrong_recovery_key` if
     /// one has another length, or none opens the backup.

@@ -7,14 +7,14 @@ use tertulia_shard_map::{KeyDeviceId, UserId};
 use vodozemac::Curve25519PublicKey;
 
 use crate::{
-    DeviceAddress, DeviceKeys, Encryption, EncryptionError, Need, sign,
+    DeviceAddress, DeviceIds, DeviceKeys, Encryption, EncryptionError, Need, sign,
     sql::{Id, begin},
     statements::is_removed,
 };
 
 /// How long a user's device list is cached.
 pub const FRESH_MS: i64 = 5 * 60 * 1_000;
-/// Up to this many members, the members' device lists are fetched again for each message instead of being cached.
+/// Up to this many members, the members' device lists are fetched for each message. Otherwise only their ids are.
 pub const SMALL_MEMBERS_MAX: usize = 20;
 /// The delay before claiming a key again from a device that had none.
 pub const CLAIM_AGAIN_MS: i64 = 60 * 1_000;
@@ -161,6 +161,31 @@ impl Encryption {
         let again = "UPDATE encryption_users SET looked_at_ms = -abs(looked_at_ms) WHERE user_id = ?1";
         connection.prepare_cached(again)?.execute([Id(user)])?;
         Ok(())
+    }
+
+    /// Marks as stale each of these users' lists that has other devices than the server lists now.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn expire_changed_lists(
+        &self,
+        connection: &mut Connection,
+        users: &[UserId],
+        listed: &[DeviceIds],
+    ) -> Result<(), EncryptionError> {
+        let listed = BTreeMap::from_iter(listed.iter().map(|it| (it.user_id, &it.device_ids)));
+        let transaction = begin(connection)?;
+        for &user in users {
+            let known = "SELECT device_id FROM encryption_devices WHERE user_id = ?1 AND state = 1";
+            let mut known = transaction.prepare_cached(known)?;
+            let known: BTreeSet<KeyDeviceId> =
+                known.query_map([Id(user)], |row| row.get(0).map(|Id(id)| id))?.collect::<Result<_, _>>()?;
+            let ids = listed.get(&user).into_iter().copied().flatten().copied();
+            if known != ids.filter(|&device| DeviceAddress { user, device } != self.address).collect() {
+                self.expire_device_list(&transaction, user)?;
+            }
+        }
+        Ok(transaction.commit()?)
     }
 
     /// Records the server's complete device lists of these users.

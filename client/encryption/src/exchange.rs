@@ -43,6 +43,13 @@ impl DeviceKeys {
     }
 }
 
+/// An item of `POST /v1/keys/device-ids`.
+#[derive(Debug, Clone, Deserialize)]
+pub struct DeviceIds {
+    pub user_id: UserId,
+    pub device_ids: Vec<KeyDeviceId>,
+}
+
 /// An item of `POST /v1/keys/claim`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ClaimedKey {

@@ -59,13 +59,14 @@ pub use additions::Authorship;
 pub use backup::{BackupHeader, EntryKey, NewBackup, RecoveryKey, RecoveryKeyError};
 pub use body::ALGORITHM;
 pub use decrypt::DECRYPT_BATCH;
-pub use devices::{Changes, DeviceState, FRESH_MS, KnownDevice, SMALL_MEMBERS_MAX};
+pub use devices::{Changes, DeviceState, KnownDevice, SMALL_MEMBERS_MAX};
 pub use exchange::{
-    BackupEntry, ClaimedKey, DeviceKeys, DeviceMessage, DeviceUpload, SendResult, SendStatus, SignedKey, WaitingMessage,
+    BackupEntry, ClaimedKey, DeviceIds, DeviceKeys, DeviceMessage, DeviceUpload, SendResult, SendStatus, SignedKey,
+    WaitingMessage,
 };
 pub use file_cipher::{FilePart, NewFile, NewThumbnail, Tampered, decrypt_file, encrypt_file};
 pub use missing::Request;
-pub use outbound::{AGE_MAX_MS, SealError};
+pub use outbound::SealError;
 pub use pickle::PickleKey;
 pub use receive::Received;
 pub use recipients::Recipients;

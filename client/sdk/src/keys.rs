@@ -144,14 +144,14 @@ impl Client {
         self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Unverify { user, answer })
     }
 
-    /// Creates a key backup, replacing any existing one, and backs up all keys from now on. Returns the recovery key.
-    /// It is stored nowhere else, so the user must write it down. It also opens what is sent while the user has no
-    /// working device.
+    /// Like [`create_recovery_key`](Self::create_recovery_key), but the key is stored nowhere. So it is lost if the app
+    /// ends before the user has saved it.
     ///
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn create_backup(&self) -> Result<RecoveryKey, ClientError> {
-        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { secret: BackupSecret::RecoveryKey, answer })
+        let secret = BackupSecret::RecoveryKey { key: RecoveryKey::random(), is_kept: false };
+        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { secret, answer })
     }
 
     /// Whether the server has a backup for this user, which [`create_backup`](Self::create_backup) would replace.

@@ -1,4 +1,4 @@
-//! The app's API for a secret that it supplies, and for a backup that another device has replaced.
+//! The app's API for a new recovery key, for a secret that it supplies, and for a backup that another device has replaced.
 
 use std::time::{Duration, Instant};
 
@@ -27,6 +27,35 @@ pub struct BackupReplacement {
 }
 
 impl Client {
+    /// Creates a key backup, replacing any existing one, and backs up all keys from now on. Returns the recovery key,
+    /// which the user must save. It also opens what is sent while the user has no working device. This device keeps it
+    /// until [`confirm_recovery_key`](Self::confirm_recovery_key).
+    ///
+    /// # Errors
+    /// If there is no connection, or the server refuses the request.
+    pub fn create_recovery_key(&self) -> Result<RecoveryKey, ClientError> {
+        let secret = BackupSecret::RecoveryKey { key: RecoveryKey::random(), is_kept: true };
+        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { secret, answer })
+    }
+
+    /// Returns the key from [`create_recovery_key`](Self::create_recovery_key), until it is confirmed, entered or
+    /// replaced. Show it again. Ask at each start, before a sign-out, and after [`Devices`](crate::ClientEvent::Devices)
+    /// for this user: a call that was interrupted is finished in the background.
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn unconfirmed_recovery_key(&self) -> Result<Option<RecoveryKey>, ClientError> {
+        self.with_keys(|keys, store| Ok(keys.encryption().unconfirmed_key(store.connection())?))
+    }
+
+    /// Records that the user has saved the new recovery key, and erases it from this device.
+    ///
+    /// # Errors
+    /// If the database cannot be written.
+    pub fn confirm_recovery_key(&self) -> Result<(), ClientError> {
+        self.with_keys(|keys, store| Ok(keys.encryption().confirm_key(store.connection())?))
+    }
+
     /// Sets up or restores recovery with a secret that the app keeps: 32 random bytes for each user. Call it at each
     /// start once the client is online, and after [`BackupReplaced`](crate::ClientEvent::BackupReplaced).
     ///

@@ -125,19 +125,6 @@ impl Reads<'_> {
         Ok(is_on == Some(true) || self.encryption_policy(id)? == EncryptionPolicy::Required)
     }
 
-    /// The user's encrypted groups that have had an event since this time, the most recently active first.
-    ///
-    /// # Errors
-    /// If the database fails.
-    pub fn encrypted_groups(self, since_ms: i64) -> Result<Vec<ConversationId>, StoreError> {
-        let wanted = "is_member AND encrypts AND last_at_ms >= ?1 ORDER BY last_at_ms DESC";
-        let mut statement =
-            self.connection.prepare(&format!("SELECT conversation_id FROM ({SUMMARY}) WHERE {wanted}"))?;
-        let ids = statement.query_map([since_ms], |row| row.get(0).map(|Id(id)| id))?;
-        let ids: Vec<ConversationId> = ids.collect::<Result<_, _>>()?;
-        Ok(ids.into_iter().filter(|id| !id.is_direct()).collect())
-    }
-
     /// The newest known event, or 0.
     ///
     /// # Errors

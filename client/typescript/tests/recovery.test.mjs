@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { newUlid } from "../src/index.js";
 import english from "../src/texts/en.json" with { type: "json" };
-import { encryptionErrorOf, keysView, pauseAdvice, recoveryPage, signOutAdvice } from "../src/views/index.js";
+import { backupAdvice, encryptionErrorOf, keysView, recoveryPage, signOutAdvice } from "../src/views/index.js";
 import { refusal, stage } from "./support/app.mjs";
 import { FakeEncryption, RECOVERY_KEY, refused } from "./support/encryption.mjs";
 import { until } from "./support/server.mjs";
@@ -25,9 +25,10 @@ async function device(t, fields, it = undefined) {
 }
 
 test("every recovery page and every sign-out advice has its texts", () => {
-  const cases = STATES.flatMap((state) => [false, true].map((isBackupPaused) => [state, { isBackupPaused }]));
+  const flags = [{}, { isBackupPaused: true }, { isKeyUnconfirmed: true }];
+  const cases = STATES.flatMap((state) => flags.map((keys) => [state, keys]));
   const pages = cases.flatMap(([state, keys]) => STEPS.flatMap((step) => recoveryPage(state, step, keys) ?? []));
-  const advices = cases.flatMap((it) => [signOutAdvice(...it), pauseAdvice(...it)]);
+  const advices = cases.flatMap((it) => [signOutAdvice(...it), backupAdvice(...it)]);
   const names = [
     ...pages.flatMap(({ hints, choices }) => [...hints, ...choices.flatMap((it) => [it.text, it.toast])]),
     ...advices.flatMap((it) => [it?.hint, it?.button?.text]),
@@ -54,7 +55,7 @@ test("removing a device replaces an app-supplied secret, and asks the user only 
 
 test("after a removal the screens ask for a new key until there is one, and a sign-out warns", async (t) => {
   const { keys } = await device(t, { backup: RECOVERY_KEY, key: RECOVERY_KEY });
-  const hints = () => [pauseAdvice, signOutAdvice].map((advice) => advice("used", keys.getSnapshot())?.hint);
+  const hints = () => [backupAdvice, signOutAdvice].map((advice) => advice("used", keys.getSnapshot())?.hint);
   await keys.removeDevice("stolen");
   keys.dismiss();
   assert.deepEqual(hints(), ["backupPaused", "signOutPaused"]);

@@ -13,7 +13,7 @@ import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile, rangeOf } from "./crypto
 import { SECRET_BYTES, secretOf, written } from "./crypto/recovery.js";
 import { refused } from "./errors.js";
 import { adderOf } from "./rules/additions.js";
-import { notInBackup } from "./rules/backup.js";
+import { confirmSecret, notInBackup, unconfirmedSecret } from "./rules/backup.js";
 import { inboundAt, inboundKey } from "./rules/inbound.js";
 import { acceptRecovery } from "./rules/recovery.js";
 import { isVerifiedDevice } from "./rules/trust.js";
@@ -283,17 +283,40 @@ export class PortableEncryption {
     return this.#parts.shared.client.forward(conversation, event);
   }
 
-  // --- the key backup: all but the last need a connection ---
+  // --- the key backup ---
 
   async hasBackup() {
     return (await this.#parts.shared.server.backup()) !== null;
   }
 
-  /** Replaces any backup, and resolves with the recovery key. New keys are backed up from then on. */
-  async createBackup() {
+  /**
+   * Replaces any backup, and resolves with the recovery key. New keys are backed up from then on. This device keeps the recovery key
+   * until `confirmRecoveryKey`.
+   */
+  createRecoveryKey() {
+    return this.#createBackup({ isKept: true });
+  }
+
+  /** The key from `createRecoveryKey`, until it is confirmed, entered or replaced. Show it again. Needs no connection. */
+  async unconfirmedRecoveryKey() {
+    const secret = await this.#vault.transact(unconfirmedSecret);
+    return secret && written(secret);
+  }
+
+  /** Records that the user has saved the new recovery key, and erases it from this device. Needs no connection. */
+  async confirmRecoveryKey() {
+    await this.#vault.transact(confirmSecret);
+    this.#parts.shared.notices.announce({ isBackupInUse: true });
+  }
+
+  /** Like `createRecoveryKey`, but the key is stored nowhere. So it is lost if the app ends before the user has saved it. */
+  createBackup() {
+    return this.#createBackup({ isKept: false });
+  }
+
+  async #createBackup(/** @type {{ isKept: boolean }} */ options) {
     const secret = randomBytes(SECRET_BYTES);
-    await this.#parts.recovery.create(secret);
-    this.#parts.chores.wake();
+    await this.#parts.recovery.create(secret, options).finally(() => this.#parts.chores.wake());
     return written(secret);
   }
 
@@ -342,7 +365,7 @@ export class PortableEncryption {
   /** They have not. Sign out the other devices first. Resolves with a new recovery key, unless the app supplies the secret. */
   async rejectReplacement() {
     const { secret } = this.#parts;
-    return secret ? void (await secret.takeOver()) : this.createBackup();
+    return secret ? void (await secret.takeOver()) : this.createRecoveryKey();
   }
 
   /** Backs up nothing more until the key is replaced. Call it before you remove a device that may have that key. */

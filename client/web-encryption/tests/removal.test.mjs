@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 
-import { keysView } from "tertulia-client/views";
+import { backupAdvice, keysView, signOutAdvice } from "tertulia-client/views";
 
 import { entryKeyOf, newBackup, recoveryDeviceId, secretOf } from "../src/crypto/recovery.js";
 import { Stage, eventually } from "./support/stage.mjs";
@@ -248,23 +248,37 @@ test("a recovery device that somebody publishes for a paused backup raises the q
   assert.equal((await eventually("the question", () => back.encryption.backupReplacement())).id, id);
 });
 
-test("a new device's removal reaches a large group's sender, whose cached list does not have that device", async (t) => {
+test("a large group's sender stops writing for a removed device at once, although nobody has notified it", async (t) => {
   const stage = await open(t);
-  const [ana, stolen] = [await stage.app("ana"), await stage.app("bea")];
+  const [ana, phone, stolen] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
   const group = stage.largeGroup("ana", "bea");
-  await ana.say(group, "first");
-  await stolen.close();
-  // Bea's new phone sees only Caro's message, so it asks Ana for no key.
-  const caro = await stage.app("caro");
-  stage.change(group, "joined", "caro");
   const before = await ana.say(group, "before");
-  for (let count = 0; count < 12; count++) await caro.say(group, "later");
-  const phone = await stage.app("bea");
-  await eventually("the group", () => phone.client.conversation(group)?.log.last);
+  stage.isWithheld = (letter) => letter.user_id === "ana";
   await remove(phone, stolen.id);
-  await eventually("the statements", () => stage.letters.some((it) => it.sender_id === "bea" && it.user_id === "ana"));
-  await eventually("Ana to take them", () => stage.devices.get(ana.id).queue.length === 0);
-  assert.notEqual((await ana.say(group, "after")).key_version, before.key_version);
+  stage.letters.length = 0;
+  const after = await ana.say(group, "after");
+  assert.notEqual(after.key_version, before.key_version);
+  assert.ok(!stage.letters.some((it) => it.sender_id === "ana" && it.device_id === stolen.id));
+  await reads(phone, after, "after");
+});
+
+test("a large group's sender fetches only the lists that have changed, such as one with a new recovery key", async (t) => {
+  const stage = await open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea"), await stage.app("caro")];
+  const [group, fetched] = [stage.largeGroup("ana", "bea", "caro"), new Set()];
+  stage.isWithheld = (letter) => letter.user_id === "ana";
+  await ana.say(group, "first");
+  stage.lie = (route, answer, user) => {
+    if (route === "POST keys/query" && user === "ana") for (const it of answer.devices) fetched.add(it.user_id);
+  };
+  const key = await bea.encryption.createBackup();
+  await bea.close();
+  const second = await ana.say(group, "second");
+  assert.deepEqual([...fetched], ["bea"]);
+  await ana.close();
+  const next = await stage.app("bea");
+  await next.encryption.restoreBackup(key);
+  assert.equal(await next.read(second), "second");
 });
 
 test("after a removal, the backup is paused on all devices until the app replaces its secret", async (t) => {
@@ -301,6 +315,67 @@ test("removing a sign-in without keys also pauses the backup, shown as paused un
   assert.equal(keys.getSnapshot().isBackupPaused, true);
   await keys.run("replace");
   assert.equal(keys.getSnapshot().isBackupPaused, false);
+});
+
+test("a new recovery key outlasts a restart, and the screens ask for it until it is confirmed", async (t) => {
+  const stage = await open(t);
+  const killed = await stage.app("bea");
+  const key = await keysView(killed.client, killed.encryption).run("create", "", { keepsKey: true });
+  await killed.close();
+  const phone = await stage.app("bea", { profile: killed.profile });
+  const keys = keysView(phone.client, phone.encryption);
+  t.after(keys.subscribe(() => {}));
+  const hints = () => [backupAdvice, signOutAdvice].map((advice) => advice("used", keys.getSnapshot())?.hint);
+  await eventually("the advice", () => hints().every((it) => it === "keyUnconfirmed"));
+  assert.equal(await keys.unconfirmedKey(), key);
+  await keys.confirmKey();
+  await eventually("its end", () => hints().join() === ",signOutKey");
+  assert.equal(await phone.encryption.unconfirmedRecoveryKey(), null);
+  await keys.run("replace");
+  assert.equal(await keys.unconfirmedKey(), null, "released programs never confirm");
+});
+
+for (const before of ["no backup", "a backup", "a paused backup"]) {
+  for (const restarts of [false, true]) {
+    const title = `a new key whose response is lost is used and shown, with ${before} and ${restarts ? "a" : "no"} restart`;
+    test(title, async (t) => {
+      const stage = await open(t);
+      const [ana, first, stolen] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
+      if (before !== "no backup") await first.encryption.createBackup();
+      if (before === "a paused backup") await remove(first, stolen.id);
+      const event = await ana.say(first, "before");
+      await reads(first, event, "before");
+      stage.lie = (route) => {
+        if (route !== "PUT keys/backup") return undefined;
+        stage.refuse = () => restarts;
+        return new Response("", { status: 502 });
+      };
+      await assert.rejects(first.encryption.createRecoveryKey());
+      if (restarts) await first.close();
+      stage.refuse = () => false;
+      const phone = restarts ? await stage.app("bea", { profile: first.profile }) : first;
+      const key = await eventually("the key", () => phone.encryption.unconfirmedRecoveryKey());
+      assert.equal(await phone.encryption.backupReplacement(), null);
+      await usesBackup(phone);
+      await eventually("recovery", () => stage.recoveryOf("bea"));
+      await Promise.all([ana.close(), phone.close(), stolen.close()]);
+      const next = await stage.app("bea");
+      await next.encryption.restoreBackup(key);
+      assert.equal(await next.read(event), "before");
+    });
+  }
+}
+
+test("an unconfirmed key is not shown while its backup is paused, and is erased once that is replaced", async (t) => {
+  const stage = await open(t);
+  const [phone, stolen, tablet] = [await stage.app("bea"), await stage.app("bea"), await stage.app("bea")];
+  await phone.encryption.createRecoveryKey();
+  await remove(phone, stolen.id);
+  assert.equal(await keysView(phone.client, phone.encryption).unconfirmedKey(), null);
+  await tablet.encryption.createBackup();
+  await phone.close();
+  const back = await stage.app("bea", { profile: phone.profile });
+  await eventually("the erasure", async () => (await back.encryption.unconfirmedRecoveryKey()) === null);
 });
 
 test("`devices.forget` alone leaves the backup running, as released programs expect", async (t) => {

@@ -107,5 +107,17 @@ export const scenes = {
     const next = await encryptingDevice(t, ana);
     await next.encryption.restoreBackup(newKey);
     await next.reads(omar, "From before the new phone");
+
+    await phone.tap("Close", "Sign out");
+    await phone.shows(/^Save your new recovery key/);
+    await phone.see("encryption-key-unconfirmed");
+    await phone.tap("Review");
+    assert.equal(await digitsOf(phone, "Recovery key"), newKey);
+    await phone.tap("I have saved it");
+    await phone.type(newKey.slice(-4), "The last four characters of the key that you saved");
+    await phone.tap("Confirm");
+    await phone.role("dialog").waitFor({ state: "detached" });
+    await phone.tap("Sign out");
+    await phone.button("I lost my key").waitFor();
   },
 };

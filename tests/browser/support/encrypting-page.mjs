@@ -28,5 +28,6 @@ export async function keepKey(page) {
   await press(page, "I have saved it");
   await page.getByRole("textbox", { name: /last four/ }).fill(key.slice(-4).toLowerCase());
   await press(page, "Confirm");
+  await page.getByRole("textbox", { name: /last four/ }).waitFor({ state: "hidden" });
   return key;
 }

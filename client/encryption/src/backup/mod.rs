@@ -5,6 +5,7 @@
 
 mod header;
 mod recovery;
+mod unconfirmed;
 
 use rusqlite::{Connection, OptionalExtension};
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,20 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn use_backup(&self, connection: &mut Connection, backup: &NewBackup) -> Result<(), EncryptionError> {
+        self.use_backup_and_keep(connection, backup, None)
+    }
+
+    /// Like [`use_backup`](Self::use_backup), and keeps the backup's recovery key as
+    /// [unconfirmed](Self::unconfirmed_key).
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn use_backup_and_keep(
+        &self,
+        connection: &mut Connection,
+        backup: &NewBackup,
+        unconfirmed: Option<&RecoveryKey>,
+    ) -> Result<(), EncryptionError> {
         let is_paused = backup.header.is_paused;
         let Some(next @ EntryKey { backup, key }) = backup.current() else { return Ok(()) };
         let transaction = begin(connection)?;
@@ -62,8 +77,9 @@ impl Encryption {
             return Ok(());
         }
         let key = self.key.for_secrets().seal(key, backup.as_bytes());
-        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2, accepted_recovery_id = NULL";
-        transaction.execute(put, (backup, key))?;
+        let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2, unconfirmed_key = ?3, begun_key = NULL, \
+                   accepted_recovery_id = NULL";
+        transaction.execute(put, (backup, key, unconfirmed.map(|it| self.seal_unconfirmed(it, backup))))?;
         transaction.execute("UPDATE encryption_inbound SET is_backed_up = 0 WHERE is_backed_up <> 3", [])?;
         if is_paused {
             self.remove_own_recovery(&transaction)?;
@@ -77,8 +93,8 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn forget_backup(&self, connection: &Connection) -> Result<(), EncryptionError> {
-        let forget = "UPDATE encryption_account SET backup_id = NULL, backup_key = NULL, former_recovery_key = ?1, \
-                      former_backup_id = coalesce(backup_id, former_backup_id)";
+        let forget = "UPDATE encryption_account SET backup_id = NULL, backup_key = NULL, unconfirmed_key = NULL, \
+                      former_recovery_key = ?1, former_backup_id = coalesce(backup_id, former_backup_id)";
         connection.execute(forget, [self.last_recovery_key(connection)?])?;
         Ok(())
     }

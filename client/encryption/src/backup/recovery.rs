@@ -14,7 +14,7 @@ const CHECK_BYTES: usize = 3;
 
 /// The secret that opens a backup: 32 random bytes, shown as text to write down.
 #[derive(Clone, PartialEq, Eq)]
-pub struct RecoveryKey([u8; SECRET_BYTES]);
+pub struct RecoveryKey(pub(super) [u8; SECRET_BYTES]);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryKeyError {

@@ -243,6 +243,8 @@ fn a_device_verified_in_an_older_database_stays_verified_after_the_migration() {
                 "accepted_recovery_id",
                 "supplied_backup_id",
                 "backup_seen_at_ms",
+                "unconfirmed_key",
+                "begun_key",
             ],
         ),
         ("queue", &["holds_up", "gives"]),

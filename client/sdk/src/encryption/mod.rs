@@ -13,7 +13,6 @@
 
 mod jobs;
 mod key_file;
-mod large_groups;
 mod members;
 mod recovery;
 mod requests;
@@ -41,7 +40,6 @@ pub use rest::{Progress, RestError, Server, TRANSFER_TIMEOUT};
 pub use tasks::{BackupSecret, TaskResult};
 
 use crate::{backoff::FailureBackoff, changes::Announcer, clock::now_ms};
-use large_groups::LargeGroups;
 use members::Members;
 use recovery::Recovery;
 use requests::DeviceQuery;
@@ -85,7 +83,6 @@ pub struct Encrypter {
     /// Whether the server was restored, and the keys that it may have lost are not queued again yet.
     is_server_restored: bool,
     waiting: Vec<Waiting>,
-    large_groups: LargeGroups,
     questions: Vec<DeviceQuery>,
     /// Requests that need the server and wait for this device to be published.
     early: Vec<KeysRequest>,
@@ -151,7 +148,6 @@ impl Encrypter {
             lacks_keys: false,
             is_server_restored: false,
             waiting: Vec::new(),
-            large_groups: LargeGroups::default(),
             questions: Vec::new(),
             early: Vec::new(),
             backoff_until: None,
@@ -399,7 +395,6 @@ impl Encrypter {
             self.repair(store, now_ms)?;
             self.send_statements(store, now_ms)?;
             self.confirm_additions(store, now_ms)?;
-            self.prepare_large_group(store, now_ms)?;
             self.send(&server, store, now_ms)?;
             self.back_up(&server, store)?;
         }

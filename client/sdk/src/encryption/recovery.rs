@@ -34,8 +34,8 @@ pub enum RecoveryResult {
         backup: String,
         found: Result<Option<String>, RestError>,
     },
-    /// Whether the user has a backup, asked while this device uses none.
-    Exists(Result<bool, RestError>),
+    /// The server's header, which was fetched while this device used no backup.
+    Exists(Result<Option<String>, RestError>),
     Published(Box<RecoveryDevice>, Result<usize, RestError>),
     Messages(Result<MessagePage, RestError>),
     /// The devices of unknown senders in a page.
@@ -196,6 +196,12 @@ impl Encrypter {
             return Ok(());
         }
         for (_, secret, answer) in take(&mut self.recovery.replacements) {
+            if let BackupSecret::RecoveryKey { key, is_kept: true } = &secret
+                && let Err(error) = self.encryption.keep_begun_key(store.connection(), key)
+            {
+                let _ = answer.send(Err(error.into()));
+                continue;
+            }
             let known = self.encryption.backup_key(store.connection())?;
             self.tasks.begin_backup(server.clone(), self.encryption.user(), known, secret, answer);
         }
@@ -209,10 +215,10 @@ impl Encrypter {
         }
         let Self { recovery, tasks, encryption, lacks_keys, .. } = self;
         let Some(key) = encryption.backup_key(store.connection())? else {
-            let asks = *lacks_keys && recovery.has_unopened.is_none();
+            let asks =
+                recovery.has_unopened.is_none() && (*lacks_keys || encryption.begun_key(store.connection())?.is_some());
             if asks {
-                recovery
-                    .start(tasks, async move { RecoveryResult::Exists(server.backup().await.map(|it| it.is_some())) });
+                recovery.start(tasks, async move { RecoveryResult::Exists(server.backup().await) });
             }
             return Ok(asks);
         };
@@ -315,6 +321,11 @@ impl Encrypter {
         if take(&mut self.recovery.is_outdated) {
             return Ok(());
         }
+        if let RecoveryResult::Header { found: Ok(Some(body)), .. } | RecoveryResult::Exists(Ok(Some(body))) = &result
+            && self.resume_backup(body, store)?
+        {
+            return Ok(());
+        }
         match result {
             RecoveryResult::Header { backup, found: Ok(body) } => {
                 let header = body.as_ref().and_then(|it| BackupHeader::from_body(it).ok());
@@ -334,7 +345,7 @@ impl Encrypter {
                 self.recovery.progress.header = body;
                 self.recovery.seek(self.encryption.missing_sessions(store.connection(), None)?);
             }
-            RecoveryResult::Exists(Ok(exists)) => self.recovery.has_unopened = Some(exists),
+            RecoveryResult::Exists(Ok(body)) => self.recovery.has_unopened = Some(body.is_some()),
             RecoveryResult::Published(device, Ok(_)) => self.recovery.progress.device = Some(*device),
             // The next request shows whether the header has changed meanwhile.
             RecoveryResult::Published(_, Err(RestError::Refused(error))) if error.code == ErrorCode::Conflict => {
@@ -417,6 +428,18 @@ impl Encrypter {
         Ok((up_to, sessions))
     }
 
+    /// Starts to use the backup with this header if this device has created it, but has ended or lost its connection
+    /// before the response. Returns whether it has.
+    fn resume_backup(&mut self, body: &str, store: &mut Store) -> Result<bool, EncryptionError> {
+        let Some(key) = self.encryption.begun_key(store.connection())? else { return Ok(false) };
+        let opened = BackupHeader::from_body(body).and_then(|header| NewBackup::open(header, &key));
+        let Some(backup) = opened.ok().filter(|it| it.current().is_some()) else { return Ok(false) };
+        self.encryption.remove_recovery(store.connection())?;
+        self.use_backup(&backup, Some(&key), store)?;
+        self.announcer.notify(ClientEvent::Devices(self.encryption.user()));
+        Ok(self.encryption.begun_key(store.connection())?.is_none())
+    }
+
     fn abandon_backup(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
         self.encryption.forget_backup(store.connection())?;
         self.recovery.reset();
@@ -429,6 +452,7 @@ impl Encrypter {
     pub(super) fn use_new_backup(
         &mut self,
         backup: &NewBackup,
+        unconfirmed: Option<&RecoveryKey>,
         listed: Option<&[DeviceKeys]>,
         store: &mut Store,
     ) -> Result<(), EncryptionError> {
@@ -436,16 +460,21 @@ impl Encrypter {
             self.store_device_lists(&[self.encryption.user()], listed, store, now_ms())?;
             self.encryption.remove_recovery(store.connection())?;
         }
-        self.use_backup(backup, store)?;
+        self.use_backup(backup, unconfirmed, store)?;
         if backup.header.supplied {
             self.encryption.note_supplied(store.connection())?;
         }
         Ok(())
     }
 
-    pub(super) fn use_backup(&mut self, backup: &NewBackup, store: &mut Store) -> Result<(), EncryptionError> {
+    pub(super) fn use_backup(
+        &mut self,
+        backup: &NewBackup,
+        unconfirmed: Option<&RecoveryKey>,
+        store: &mut Store,
+    ) -> Result<(), EncryptionError> {
         self.is_backup_full = false;
         self.recovery.reset();
-        self.encryption.use_backup(store.connection(), backup)
+        self.encryption.use_backup_and_keep(store.connection(), backup, unconfirmed)
     }
 }

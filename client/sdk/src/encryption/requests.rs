@@ -8,7 +8,7 @@ use tertulia_client_encryption::{
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
-use super::{Encrypter, jobs::Job, large_groups::LargeGroups};
+use super::{Encrypter, jobs::Job};
 use crate::client::ClientError;
 
 pub type Responder<T> = reply::SyncSender<Result<T, ClientError>>;
@@ -231,7 +231,6 @@ impl Encrypter {
         if pauses_backup {
             self.encryption.pause_backup(store.connection())?;
             self.encryption.remove_recovery(store.connection())?;
-            self.large_groups = LargeGroups::of(store)?;
         }
         self.encryption.remove(store.connection(), device)
     }

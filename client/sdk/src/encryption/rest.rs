@@ -13,8 +13,8 @@ use rustls::ClientConfig;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use tertulia_client_encryption::{
-    BackupEntry, BackupHeader, ClaimedKey, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, RecoveryDevice,
-    SendResult, WaitingMessage,
+    BackupEntry, BackupHeader, ClaimedKey, DeviceAddress, DeviceIds, DeviceKeys, DeviceMessage, DeviceUpload,
+    RecoveryDevice, SendResult, WaitingMessage,
 };
 use tertulia_client_engine::SealFailure;
 use tertulia_shard_map::{DeviceId, KeyDeviceId, Level, QueuePosition, UserId};
@@ -100,6 +100,11 @@ struct Devices {
 }
 
 #[derive(Deserialize)]
+struct Ids {
+    users: Vec<DeviceIds>,
+}
+
+#[derive(Deserialize)]
 pub struct Claimed {
     pub keys: Vec<ClaimedKey>,
     /// The devices whose keys must be claimed again.
@@ -162,6 +167,10 @@ impl Server {
 
     /// Whether a new header closes the old recovery device, and keeps its queue.
     pub fn keeps_queues(&self) -> bool {
+        self.level >= READING
+    }
+
+    pub fn has_device_ids(&self) -> bool {
         self.level >= READING
     }
 
@@ -229,6 +238,12 @@ impl Server {
         }
         let found: Devices = self.read(Method::POST, "keys/query", Some(query.to_string())).await?;
         Ok(found.devices)
+    }
+
+    pub async fn device_ids(&self, users: &[UserId]) -> Result<Vec<DeviceIds>, RestError> {
+        let query = json!({ "user_ids": users });
+        let found: Ids = self.read(Method::POST, "keys/device-ids", Some(query.to_string())).await?;
+        Ok(found.users)
     }
 
     pub async fn claim(&self, devices: &[DeviceAddress]) -> Result<Claimed, RestError> {

@@ -46,6 +46,16 @@ impl Encrypter {
                     Err(error) => self.not_answered(error, store),
                 }
             }
+            TaskResult::DeviceIds { order, users, found } => {
+                self.is_querying = false;
+                match found {
+                    Ok(listed) => {
+                        self.encryption.expire_changed_lists(store.connection(), &users, &listed)?;
+                        self.lists_checked(order, users);
+                    }
+                    Err(error) => self.not_answered(error, store),
+                }
+            }
             TaskResult::Keys { mut asked, claimed } => {
                 self.is_querying = false;
                 match claimed {
@@ -99,13 +109,17 @@ impl Encrypter {
                 self.is_backing_up = false;
                 self.backed_up(&backup, &entries, done, store)?;
             }
-            TaskResult::BackupBegun { recovery, backup, listed, answer } => {
-                match self.use_new_backup(&backup, listed.as_deref(), store) {
+            TaskResult::BackupBegun { recovery, is_kept, backup, listed, answer } => {
+                match self.use_new_backup(&backup, is_kept.then_some(&recovery), listed.as_deref(), store) {
                     Ok(()) => self.recovery.answer_later(answer, recovery),
                     Err(error) => drop(answer.send(Err(error.into()))),
                 }
             }
-            TaskResult::BackupNotBegun { error, answer } => drop(answer.send(Err(error.into()))),
+            TaskResult::BackupNotBegun { error, answer } => {
+                // The server may have started it all the same.
+                self.recovery.reset();
+                let _ = answer.send(Err(error.into()));
+            }
             TaskResult::Restored(restoring, page) => self.restored(restoring, page, store),
             TaskResult::NotRestored { error, answer } => drop(answer.send(Err(error))),
             TaskResult::Removed { device, done, answer } => {
@@ -273,7 +287,7 @@ impl Encrypter {
         restoring.after = page.entries.last().map(|entry| entry.id.clone());
         match self.server.clone() {
             Some(server) if page.has_more && restoring.after.is_some() => self.tasks.restore_more(server, restoring),
-            _ => match self.use_backup(&restoring.backup, store) {
+            _ => match self.use_backup(&restoring.backup, None, store) {
                 Ok(()) => self.recovery.answer_restore(restoring.answer, restoring.count),
                 Err(error) => drop(restoring.answer.send(Err(error.into()))),
             },

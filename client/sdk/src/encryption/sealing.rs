@@ -14,8 +14,8 @@ pub struct Waiting {
     order: Order,
     conversation: ConversationId,
     command: Command,
-    /// Whether the members' devices were requested for it.
-    has_looked: bool,
+    /// The members whose cached device lists were checked for this command.
+    checked: Vec<UserId>,
     /// Whether a new check of the backup's header was requested for this command.
     has_checked_backup: bool,
 }
@@ -40,7 +40,7 @@ impl Encrypter {
                     order,
                     conversation,
                     command,
-                    has_looked: false,
+                    checked: Vec::new(),
                     has_checked_backup: false,
                 });
             }
@@ -127,12 +127,11 @@ impl Encrypter {
                 .for_each(|user| self.announcer.notify(ClientEvent::Devices(*user)));
             recipients.users
         };
-        if !std::mem::replace(&mut waiting.has_looked, true) {
-            for &user in &members {
-                if members.len() <= SMALL_MEMBERS_MAX || self.encryption.readers(store.connection(), user)?.is_empty() {
-                    self.encryption.expire_device_list(store.connection(), user)?;
-                }
+        if waiting.checked != members {
+            if !self.expire_lists(*order, &members, store)? {
+                return Ok(SealAttempt::Waits(waiting));
             }
+            waiting.checked.clone_from(&members);
         }
         if !self.is_ready(&members, store, now_ms)? {
             return Ok(SealAttempt::Waits(waiting));
@@ -166,6 +165,30 @@ impl Encrypter {
                 let error = ErrorReply::new(ErrorCode::BadRequest, error.to_string());
                 Ok(SealAttempt::Failed(*order, SealFailure::Never(error)))
             }
+        }
+    }
+
+    /// Marks the members' device lists that may have changed as stale. Returns false if the server is asked which those
+    /// are. [`lists_checked`](Self::lists_checked) then follows.
+    fn expire_lists(&mut self, order: Order, members: &[UserId], store: &mut Store) -> Result<bool, EncryptionError> {
+        let is_large = members.len() > SMALL_MEMBERS_MAX;
+        if let Some(server) = self.server.clone().filter(|it| is_large && it.has_device_ids()) {
+            if !std::mem::replace(&mut self.is_querying, true) {
+                self.tasks.device_ids(server, order, members.to_vec());
+            }
+            return Ok(false);
+        }
+        for &user in members {
+            if !is_large || self.encryption.readers(store.connection(), user)?.is_empty() {
+                self.encryption.expire_device_list(store.connection(), user)?;
+            }
+        }
+        Ok(true)
+    }
+
+    pub(super) fn lists_checked(&mut self, order: Order, members: Vec<UserId>) {
+        if let Some(waiting) = self.waiting.iter_mut().find(|it| it.order == order) {
+            waiting.checked = members;
         }
     }
 

@@ -3,9 +3,10 @@
 use std::{collections::BTreeSet, sync::mpsc as reply};
 
 use tertulia_client_encryption::{
-    BackupEntry, BackupHeader, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, EntryKey, NewBackup,
+    BackupEntry, BackupHeader, DeviceAddress, DeviceIds, DeviceKeys, DeviceMessage, DeviceUpload, EntryKey, NewBackup,
     RecoveryDevice, RecoveryKey, RecoveryKeyError, SendResult, WaitingMessage,
 };
+use tertulia_client_engine::Order;
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, UserId};
 use tokio::task::JoinSet;
 
@@ -23,6 +24,12 @@ pub enum TaskResult {
     Devices {
         users: Vec<UserId>,
         found: Result<Vec<DeviceKeys>, RestError>,
+    },
+    /// The ids of the devices of a group's members, which the command `order` waits for.
+    DeviceIds {
+        order: Order,
+        users: Vec<UserId>,
+        found: Result<Vec<DeviceIds>, RestError>,
     },
     /// The devices of unknown senders who wrote to this device.
     Strangers {
@@ -56,6 +63,7 @@ pub enum TaskResult {
     },
     BackupBegun {
         recovery: RecoveryKey,
+        is_kept: bool,
         backup: NewBackup,
         /// The user's device list from before the replacement, if the replaced backup could have a recovery device.
         listed: Option<Vec<DeviceKeys>>,
@@ -79,8 +87,8 @@ pub enum TaskResult {
 
 /// The secret that will open a new backup.
 pub enum BackupSecret {
-    /// A new key for the user.
-    RecoveryKey,
+    /// A new key for the user. With `is_kept`, this device keeps it until the user has confirmed it.
+    RecoveryKey { key: RecoveryKey, is_kept: bool },
     /// A secret that the app supplies. The backup is created only if the server still has the header `replaced`.
     /// `known` is the key of that older backup, if available.
     Supplied { secret: RecoveryKey, replaced: Option<String>, known: Option<EntryKey> },
@@ -132,6 +140,13 @@ impl Tasks {
         self.running.spawn(async move {
             let found = server.devices(&users).await;
             TaskResult::Devices { users, found }
+        });
+    }
+
+    pub fn device_ids(&mut self, server: Server, order: Order, users: Vec<UserId>) {
+        self.running.spawn(async move {
+            let found = server.device_ids(&users).await;
+            TaskResult::DeviceIds { order, users, found }
         });
     }
 
@@ -199,9 +214,10 @@ impl Tasks {
         secret: BackupSecret,
         answer: Responder<RecoveryKey>,
     ) {
+        let is_kept = matches!(secret, BackupSecret::RecoveryKey { is_kept: true, .. });
         self.running.spawn(async move {
             match begin_backup(&server, user, secret, known).await {
-                Ok((recovery, backup, listed)) => TaskResult::BackupBegun { recovery, backup, listed, answer },
+                Ok((recovery, backup, listed)) => TaskResult::BackupBegun { recovery, is_kept, backup, listed, answer },
                 Err(error) => TaskResult::BackupNotBegun { error, answer },
             }
         });
@@ -249,7 +265,7 @@ async fn begin_backup(
 ) -> Result<(RecoveryKey, NewBackup, Option<Vec<DeviceKeys>>), RestError> {
     let is_supplied = matches!(secret, BackupSecret::Supplied { .. });
     let (recovery, replaced, known) = match secret {
-        BackupSecret::RecoveryKey => (RecoveryKey::random(), server.backup().await?, known),
+        BackupSecret::RecoveryKey { key, .. } => (key, server.backup().await?, known),
         BackupSecret::Supplied { secret, replaced, known: given } => (secret, replaced, given.or(known)),
     };
     let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };

@@ -95,6 +95,10 @@ pub enum Effect {
     /// Check whether there is a backup that a new one would replace.
     LookForBackup,
     BackUp,
+    /// Read the recovery key that the user has not confirmed, if there is one.
+    ReadUnconfirmedKey,
+    /// The user has written the recovery key down.
+    ConfirmKey,
     /// Restore keys from the backup with this recovery key.
     Restore(String),
     /// Run a command in a conversation. `message` is the selected message, or else the newest.

@@ -27,7 +27,7 @@ pub enum Backup {
     Confirming { replaces: bool },
     /// Waiting for the server.
     Creating,
-    /// The backup exists. Its recovery key is shown only this once.
+    /// The backup exists. Its recovery key is shown until the user has confirmed it.
     Created { recovery_key: String },
 }
 
@@ -90,12 +90,16 @@ impl App {
 
     // --- results ---
 
-    /// Reads a user's verification state again after their keys have changed.
-    pub(super) fn read_verification(&self, user: UserId, effects: &mut Vec<Effect>) {
+    /// Reads what depends on a user's keys again, after those have changed.
+    pub(super) fn keys_changed(&self, user: UserId, effects: &mut Vec<Effect>) {
         // The local user's devices are part of every safety number.
         let users = if user == self.me { self.people.tracked_users() } else { vec![user] };
         if !users.is_empty() {
             effects.push(Effect::ReadVerifications(users));
+        }
+        if user == self.me && self.overlay.is_none() {
+            // The client may have finished a new backup that was interrupted.
+            effects.push(Effect::ReadUnconfirmedKey);
         }
         if let Some(Overlay::Identity { identity, .. }) = &self.overlay
             && (identity.user == user || user == self.me)

@@ -67,7 +67,7 @@ pub enum RequestResult {
     BackupFound {
         is_there: bool,
     },
-    /// A backup was created.
+    /// A backup was created, and the user has not confirmed its key.
     BackedUp {
         recovery_key: String,
     },

@@ -42,17 +42,17 @@ impl App {
             ClientEvent::Missed => {
                 effects.push(Effect::ReadList);
                 self.read_thread(effects);
-                self.read_verification(self.me, effects);
+                self.keys_changed(self.me, effects);
             }
             ClientEvent::Devices(user) => {
                 let name = self.people.name(user);
                 self.show_notice(format!("{name}: a device was added or removed"));
-                self.read_verification(user, effects);
+                self.keys_changed(user, effects);
             }
             ClientEvent::Unverified(user) => {
                 let name = self.people.name(user);
                 self.show_error(format!("{name} is not verified any more: the safety number has changed"));
-                self.read_verification(user, effects);
+                self.keys_changed(user, effects);
             }
             ClientEvent::DeviceRemoved => {
                 self.show_error("this device was removed: it cannot read new encrypted messages")

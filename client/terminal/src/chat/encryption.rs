@@ -31,7 +31,15 @@ impl EffectWorker {
                 return self.verifications(vec![user]);
             }
             Effect::LookForBackup => RequestResult::BackupFound { is_there: client.has_backup()? },
-            Effect::BackUp => RequestResult::BackedUp { recovery_key: client.create_backup()?.to_string() },
+            Effect::BackUp => RequestResult::BackedUp { recovery_key: client.create_recovery_key()?.to_string() },
+            Effect::ReadUnconfirmedKey => {
+                let key = client.unconfirmed_recovery_key()?;
+                return Ok(key.map(|key| RequestResult::BackedUp { recovery_key: key.to_string() }));
+            }
+            Effect::ConfirmKey => {
+                client.confirm_recovery_key()?;
+                return Ok(None);
+            }
             Effect::Restore(recovery_key) => RequestResult::Restored(client.restore_backup(&recovery_key)?),
             _ => return Ok(None),
         }))

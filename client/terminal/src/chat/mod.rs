@@ -55,6 +55,7 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     sources::forward_signals(events)?;
     let mut app = App::new(client.user(), account.name.clone(), TimeZone::system(), screen.size()?, now_ms());
     runner.perform(Effect::ReadList);
+    runner.perform(Effect::ReadUnconfirmedKey);
     client.set_stage(Stage::Foreground);
     let ended = event_loop(&mut app, &mut screen, &happened, &runner);
     drop(screen);

@@ -5,6 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use anyhow::Context as _;
 use tertulia_client::{Client, ClientError, DeviceRemoval, DeviceState, UserId};
 
 use super::{KEPT, Misuse, POLL_INTERVAL, ScriptSession, next, print_json, print_line, words, zone};
@@ -136,16 +137,21 @@ fn verified_only(session: &ScriptSession, arguments: &KeysVerifiedOnlyArgs) -> a
 fn back_up(session: &ScriptSession, arguments: &KeysBackupArgs) -> anyhow::Result<ExitCode> {
     anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
     let client = session.client();
-    if !arguments.replace && client.has_backup()? {
-        anyhow::bail!("a backup already exists: restore it first, then create another with --replace");
-    }
-    let recovery_key = client.create_backup()?.to_string();
-    // Print the recovery key before anything can fail, because it is stored nowhere.
+    let keeps_backup = !arguments.replace && client.has_backup()?;
+    let recovery_key = if keeps_backup {
+        // An earlier run may have ended before it printed its key.
+        let unprinted = client.unconfirmed_recovery_key()?;
+        unprinted.context("a backup already exists: restore it first, then create another with --replace")?
+    } else {
+        client.create_recovery_key()?
+    };
+    let recovery_key = recovery_key.to_string();
     if arguments.output.json {
         print_json(&BackupLine { recovery_key: &recovery_key })?;
     } else {
         print_line(&recovery_key)?;
     }
+    client.confirm_recovery_key()?;
     if is_in_backup(client, Duration::from_secs(arguments.wait.timeout))? {
         return Ok(ExitCode::SUCCESS);
     }

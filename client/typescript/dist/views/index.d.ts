@@ -81,7 +81,7 @@ export { MAP_DRAWING, MAP_PIN, mapsLinkOf, placeMessage, placeTexts } from "./pl
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
-export { encryptionErrorOf, isKeyKept, isSecretSupplied, pauseAdvice, recoveryPage, signOutAdvice } from "./recovery.js";
+export { backupAdvice, encryptionErrorOf, isKeyKept, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
 export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, isTooLong, roomNoticeOf, roomView } from "./rooms.js";
 export { isHitHidden, searchInType } from "./search.js";
 export { keepForm, keepUnfinished, scrollToRestore, unfinishedIn } from "./unfinished.js";

@@ -9,7 +9,11 @@ export function keysView(client: Client, encryption: KeysEncryption): {
     reload: () => Promise<RecoveryState>;
     finishBackup: () => Promise<void>;
     dismiss: () => void;
-    run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
+    run: (action: RecoveryAction, typedKey?: string, { keepsKey }?: {
+        keepsKey?: boolean;
+    }) => Promise<string | undefined>;
+    unconfirmedKey: () => Promise<string | null>;
+    confirmKey: () => Promise<void>;
     answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
     removeDevice: (device: string | devices.OwnDevice, options?: {
         signsOutOthers?: boolean;
@@ -53,6 +57,9 @@ export type KeysEncryption = {
     pauseBackup?(): Promise<unknown>;
     isBackupPaused?(): Promise<boolean>;
     createBackup(): Promise<string>;
+    createRecoveryKey?(): Promise<string>;
+    unconfirmedRecoveryKey?(): Promise<string | null>;
+    confirmRecoveryKey?(): Promise<unknown>;
     restoreBackup(recoveryKey: string): Promise<unknown>;
     replaceSuppliedSecret(): Promise<boolean>;
     backupReplacement?(): Promise<Keys["replacement"]>;
@@ -79,9 +86,13 @@ export type Keys = {
     isBackupUnfinished?: boolean | undefined;
     /**
      * a device was removed, and new messages are not backed up until the key is replaced. Show
-     * `pauseAdvice`
+     * `backupAdvice`
      */
     isBackupPaused?: boolean | undefined;
+    /**
+     * the user may not have saved their new recovery key. Show `backupAdvice`
+     */
+    isKeyUnconfirmed?: boolean | undefined;
     /**
      * another device has replaced the backup. Ask whether that was the
      * user, and call `answerReplacement`
@@ -120,7 +131,11 @@ declare function newKeysView(client: Client, encryption: KeysEncryption): {
     reload: () => Promise<RecoveryState>;
     finishBackup: () => Promise<void>;
     dismiss: () => void;
-    run: (action: RecoveryAction, typedKey?: string) => Promise<string | undefined>;
+    run: (action: RecoveryAction, typedKey?: string, { keepsKey }?: {
+        keepsKey?: boolean;
+    }) => Promise<string | undefined>;
+    unconfirmedKey: () => Promise<string | null>;
+    confirmKey: () => Promise<void>;
     answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
     removeDevice: (device: string | devices.OwnDevice, options?: {
         signsOutOthers?: boolean;

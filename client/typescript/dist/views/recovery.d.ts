@@ -24,27 +24,25 @@ export function isKeyKept(key: string, typed: string): boolean;
  * @typedef {{ hint: Hint, button?: { text: Text, step: RecoveryStep } }} RecoveryAdvice its button opens the recovery dialog
  */
 /**
- * The notice above an encrypted chat while the backup is paused. It cannot be dismissed.
+ * The notice above an encrypted chat while the backup is paused, or its new key is not confirmed. It cannot be dismissed.
  * @param {RecoveryState} recovery
- * @param {{ isBackupPaused?: boolean }} keys
- * @returns {Required<RecoveryAdvice<"backupPaused" | "secretPaused", "review">> | null}
+ * @param {{ isBackupPaused?: boolean, isKeyUnconfirmed?: boolean }} keys
+ * @returns {Required<RecoveryAdvice<"backupPaused" | "secretPaused" | "keyUnconfirmed", "review">> | null}
  */
-export function pauseAdvice(recovery: RecoveryState, { isBackupPaused }: {
+export function backupAdvice(recovery: RecoveryState, { isBackupPaused, isKeyUnconfirmed }: {
     isBackupPaused?: boolean;
-}): Required<RecoveryAdvice<"backupPaused" | "secretPaused", "review">> | null;
+    isKeyUnconfirmed?: boolean;
+}): Required<RecoveryAdvice<"backupPaused" | "secretPaused" | "keyUnconfirmed", "review">> | null;
 /**
  * What a user must know before signing out.
  * @overload
  * @param {RecoveryState} recovery
- * @param {{ isBackupUnfinished?: boolean, isBackupPaused?: boolean }} keys
+ * @param {BackupFlags} keys
  * @returns {SignOutAdvice | null}
  */
-export function signOutAdvice(recovery: RecoveryState, keys: {
-    isBackupUnfinished?: boolean;
-    isBackupPaused?: boolean;
-}): SignOutAdvice | null;
+export function signOutAdvice(recovery: RecoveryState, keys: BackupFlags): SignOutAdvice | null;
 /**
- * The same, without the advice for a paused or unfinished backup.
+ * The same, without the advice that those flags cause.
  * @overload
  * @param {RecoveryState} recovery
  * @returns {RecoveryAdvice<SignOutHint, SignOutButton> | null}
@@ -68,7 +66,12 @@ export type RecoveryAdvice<Hint, Text> = {
 };
 export type SignOutHint = "signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited";
 export type SignOutButton = "createKey" | "enterRecoveryKey" | "lostKey";
-export type SignOutAdvice = RecoveryAdvice<SignOutHint | "signOutPaused", SignOutButton | "replaceKey" | "replaceSecret">;
+export type SignOutAdvice = RecoveryAdvice<SignOutHint | "signOutPaused" | "keyUnconfirmed", SignOutButton | "replaceKey" | "replaceSecret" | "review">;
+export type BackupFlags = {
+    isBackupUnfinished?: boolean;
+    isBackupPaused?: boolean;
+    isKeyUnconfirmed?: boolean;
+};
 /**
  * `supplied`: the app supplies the secret. `awaited`: it does, but this device does not use the backup yet. `none`: the user has no
  * backup. `locked`: they have one, and this device lacks its key. `used`: this device backs up. `unknown`: the server has not been

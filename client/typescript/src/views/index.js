@@ -37,10 +37,10 @@ export * from "./people.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
 export { messageOf } from "./quotes.js";
 export {
+  backupAdvice,
   encryptionErrorOf,
   isKeyKept,
   isSecretSupplied,
-  pauseAdvice,
   recoveryPage,
   signOutAdvice,
 } from "./recovery.js";

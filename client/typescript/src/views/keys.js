@@ -24,6 +24,9 @@ import { select } from "./view.js";
  *   pauseBackup?(): Promise<unknown>,
  *   isBackupPaused?(): Promise<boolean>,
  *   createBackup(): Promise<string>,
+ *   createRecoveryKey?(): Promise<string>,
+ *   unconfirmedRecoveryKey?(): Promise<string | null>,
+ *   confirmRecoveryKey?(): Promise<unknown>,
  *   restoreBackup(recoveryKey: string): Promise<unknown>,
  *   replaceSuppliedSecret(): Promise<boolean>,
  *   backupReplacement?(): Promise<Keys["replacement"]>,
@@ -41,7 +44,8 @@ import { select } from "./view.js";
  * @property {RecoveryState} recovery
  * @property {boolean} [isBackupUnfinished] this device has keys that the backup lacks. `finishBackup` finds that out
  * @property {boolean} [isBackupPaused] a device was removed, and new messages are not backed up until the key is replaced. Show
- *   `pauseAdvice`
+ *   `backupAdvice`
+ * @property {boolean} [isKeyUnconfirmed] the user may not have saved their new recovery key. Show `backupAdvice`
  * @property {{ id: string, atMs: number } | null} [replacement] another device has replaced the backup. Ask whether that was the
  *   user, and call `answerReplacement`
  * @property {{ code: string } | null} refusal why this device cannot encrypt, such as `limit_reached`
@@ -136,14 +140,28 @@ function newKeysView(client, encryption) {
     if (offer && (await client.isDismissed(offer.hint))) dismissed.add(offer.hint);
     const replacement = (await encryption.backupReplacement?.().catch(() => keys.replacement)) ?? undefined;
     const isBackupPaused = await encryption.isBackupPaused?.().catch(() => keys.isBackupPaused);
+    const isKeyUnconfirmed = (await unconfirmedKey()) !== null;
     if (turn !== loads) return recovery;
     set({
       recovery,
       offer,
       ...((replacement || keys.replacement) && { replacement }),
       ...((isBackupPaused || keys.isBackupPaused) && { isBackupPaused }),
+      ...((isKeyUnconfirmed || keys.isKeyUnconfirmed) && { isKeyUnconfirmed }),
     });
     return recovery;
+  }
+
+  /** The new recovery key that the user has yet to confirm. That of a paused backup does not count, because it must be replaced. */
+  async function unconfirmedKey() {
+    const key = await encryption.unconfirmedRecoveryKey?.();
+    return key && !(await encryption.isBackupPaused?.()) ? key : null;
+  }
+
+  /** Records that the user has saved the new recovery key. */
+  async function confirmKey() {
+    await encryption.confirmRecoveryKey?.();
+    await reload().catch(() => {});
   }
 
   /** Uploads the keys that the backup lacks, and updates `isBackupUnfinished`. For the sign-out dialog. */
@@ -166,13 +184,15 @@ function newKeysView(client, encryption) {
    * Runs the action of a `RecoveryChoice`. Resolves with the new recovery key if it has made one.
    * @param {RecoveryAction} action
    * @param {string} [typedKey]
+   * @param {{ keepsKey?: boolean }} [options] with `keepsKey`, a new key is the `unconfirmedKey()` until `confirmKey()`
    * @returns {Promise<string | undefined>}
    */
-  async function run(action, typedKey = "") {
+  async function run(action, typedKey = "", { keepsKey = false } = {}) {
     try {
       if (action === "create" && (await encryption.hasBackup()))
         throw failure("backup_exists", "another device has created a backup");
-      if (action === "create" || action === "replace") return await encryption.createBackup();
+      if (action === "create" || action === "replace")
+        return await ((keepsKey && encryption.createRecoveryKey?.()) || encryption.createBackup());
       if (action === "restore") await restore(typedKey);
       else if (!(await encryption.replaceSuppliedSecret()))
         throw failure("failed", "`recoverySecret` returned the same secret, although `replace` was set");
@@ -190,7 +210,8 @@ function newKeysView(client, encryption) {
 
   /**
    * Answers whether it was the user who replaced the backup. *No* signs out all other devices, removes the unverified
-   * ones, and replaces the recovery key. It then resolves with the new key, unless the app supplies the secret.
+   * ones, and replaces the recovery key. It then resolves with the new key, which awaits `confirmKey()`, unless the
+   * app supplies the secret.
    * @param {"yes" | "no"} wasUser
    */
   async function answerReplacement(wasUser) {
@@ -249,7 +270,18 @@ function newKeysView(client, encryption) {
 
   return {
     ...view,
-    ...{ reload, finishBackup, dismiss, run, answerReplacement, removeDevice, signOutOthers, onRemoved },
+    ...{
+      reload,
+      finishBackup,
+      dismiss,
+      run,
+      unconfirmedKey,
+      confirmKey,
+      answerReplacement,
+      removeDevice,
+      signOutOthers,
+      onRemoved,
+    },
     otherDevices: () => devices.otherDevices(client, encryption),
     ownDevices: () => devices.ownDevices(client, encryption),
   };

@@ -39,6 +39,8 @@ const CHOICES = {
   notNow: { text: "notNow", kind: "secondary" },
 };
 
+const REVIEW = /** @type {const} */ ({ text: "review", step: "start" });
+
 /** Whether the app supplies the secret, so that the user has no recovery key. */
 export const isSecretSupplied = (/** @type {RecoveryState} */ recovery) =>
   recovery === "supplied" || recovery === "awaited";
@@ -145,44 +147,48 @@ function whilePaused(recovery) {
  */
 
 /**
- * The notice above an encrypted chat while the backup is paused. It cannot be dismissed.
+ * The notice above an encrypted chat while the backup is paused, or its new key is not confirmed. It cannot be dismissed.
  * @param {RecoveryState} recovery
- * @param {{ isBackupPaused?: boolean }} keys
- * @returns {Required<RecoveryAdvice<"backupPaused" | "secretPaused", "review">> | null}
+ * @param {{ isBackupPaused?: boolean, isKeyUnconfirmed?: boolean }} keys
+ * @returns {Required<RecoveryAdvice<"backupPaused" | "secretPaused" | "keyUnconfirmed", "review">> | null}
  */
-export function pauseAdvice(recovery, { isBackupPaused }) {
-  if (!isBackupPaused) return null;
-  const hint = isSecretSupplied(recovery) ? "secretPaused" : "backupPaused";
-  return { hint, button: { text: "review", step: "start" } };
+export function backupAdvice(recovery, { isBackupPaused, isKeyUnconfirmed }) {
+  if (isBackupPaused) return { hint: isSecretSupplied(recovery) ? "secretPaused" : "backupPaused", button: REVIEW };
+  return isKeyUnconfirmed ? { hint: "keyUnconfirmed", button: REVIEW } : null;
 }
 
 /** @typedef {"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited"} SignOutHint */
 /** @typedef {"createKey" | "enterRecoveryKey" | "lostKey"} SignOutButton */
-/** @typedef {RecoveryAdvice<SignOutHint | "signOutPaused", SignOutButton | "replaceKey" | "replaceSecret">} SignOutAdvice */
+/**
+ * @typedef {RecoveryAdvice<SignOutHint | "signOutPaused" | "keyUnconfirmed", SignOutButton | "replaceKey" | "replaceSecret" | "review">}
+ *   SignOutAdvice
+ */
+/** @typedef {{ isBackupUnfinished?: boolean, isBackupPaused?: boolean, isKeyUnconfirmed?: boolean }} BackupFlags */
 
 /**
  * What a user must know before signing out.
  * @overload
  * @param {RecoveryState} recovery
- * @param {{ isBackupUnfinished?: boolean, isBackupPaused?: boolean }} keys
+ * @param {BackupFlags} keys
  * @returns {SignOutAdvice | null}
  */
 /**
- * The same, without the advice for a paused or unfinished backup.
+ * The same, without the advice that those flags cause.
  * @overload
  * @param {RecoveryState} recovery
  * @returns {RecoveryAdvice<SignOutHint, SignOutButton> | null}
  */
 /**
  * @param {RecoveryState} recovery
- * @param {{ isBackupUnfinished?: boolean, isBackupPaused?: boolean }} [keys]
+ * @param {BackupFlags} [keys]
  * @returns {SignOutAdvice | null}
  */
-export function signOutAdvice(recovery, { isBackupUnfinished, isBackupPaused } = {}) {
+export function signOutAdvice(recovery, { isBackupUnfinished, isBackupPaused, isKeyUnconfirmed } = {}) {
   if (isBackupPaused) {
     const text = isSecretSupplied(recovery) ? "replaceSecret" : "replaceKey";
     return { hint: "signOutPaused", button: { text, step: "start" } };
   }
+  if (isKeyUnconfirmed) return { hint: "keyUnconfirmed", button: REVIEW };
   if (isBackupUnfinished) return { hint: "signOutAwaited" };
   if (recovery === "none") return { hint: "signOutHint", button: { text: "createKey", step: "start" } };
   if (recovery === "locked") return { hint: "signOutLocked", button: { text: "enterRecoveryKey", step: "start" } };

@@ -16,6 +16,7 @@ export class FakeEncryption {
   /** The recovery key of the server's backup, and the one that this device has. */
   backup = null;
   key = null;
+  unconfirmed = null;
   isPaused = false;
   /** Why the server refuses this device's keys. */
   refusal = null;
@@ -123,6 +124,18 @@ export class FakeEncryption {
     this.isPaused = false;
     this.calls.push("createBackup");
     return (this.backup = this.key = "CCCC-DDDD");
+  }
+
+  async createRecoveryKey() {
+    return (this.unconfirmed = await this.createBackup());
+  }
+
+  async unconfirmedRecoveryKey() {
+    return this.unconfirmed;
+  }
+
+  async confirmRecoveryKey() {
+    this.unconfirmed = null;
   }
 
   async restoreBackup(key) {

@@ -2,9 +2,9 @@
 // under an upload, and no session arrives during one.
 
 import { isSameUser } from "../crypto/bytes.js";
-import { newBackup, readHeader, recoveryDeviceId, withOlderKeys } from "../crypto/recovery.js";
+import { entryKeyOf, newBackup, readHeader, recoveryDeviceId, withOlderKeys } from "../crypto/recovery.js";
 import { codeOf } from "../errors.js";
-import { entryKeyInUse, restore, settle, toBeBackedUp } from "../rules/backup.js";
+import { begunSecret, entryKeyInUse, keepBegunSecret, restore, settle, toBeBackedUp } from "../rules/backup.js";
 import { missingOf } from "../rules/inbound.js";
 import { due } from "../rules/missing.js";
 import { isDirect } from "../rules/recipients.js";
@@ -28,6 +28,7 @@ export class Backups {
   #isChecked = false;
   #isSought = false;
   #isFull = false;
+  #mayHaveBegun = true;
   /** The id of the backup whose pause the app was notified of. @type {string | null} */
   #announcedPause = null;
   /**
@@ -43,6 +44,7 @@ export class Backups {
 
   connected() {
     this.#isChecked = this.#isSought = this.#isFull = false;
+    this.#mayHaveBegun = true;
   }
 
   /**
@@ -50,16 +52,20 @@ export class Backups {
    * @param {import("../crypto/bytes.js").Bytes} secret
    * @param {{ body: string | null, entryKey: EntryKey | null }} replaced with its key, if that is known
    */
-  replace(secret, { body, entryKey: known }, { isSupplied = false } = {}) {
+  replace(secret, { body, entryKey: known }, { isSupplied = false, isKept = false } = {}) {
     const { server, vault } = this.#parts;
     return vault.store.exclusive("network", async () => {
       const older = readHeader(body ?? "");
       if (older && server.keepsQueues) older.closed ??= await recoveryDeviceId(body ?? "");
       const { header, entryKey } = await newBackup(secret, older, known);
       const details = { supplied: isSupplied || undefined, at_ms: this.#parts.client.clock.now() };
+      if (isKept) {
+        await vault.transact((tx) => keepBegunSecret(tx, secret));
+        this.#mayHaveBegun = true;
+      }
       await server.beginBackup(JSON.stringify({ ...header, ...details }), body);
       await vault.transact(async (tx) => {
-        await switchBackup(tx, entryKey, { isSupplied });
+        await switchBackup(tx, entryKey, { isSupplied, unconfirmed: isKept ? secret : undefined });
         if (known || (body !== null && server.hasRecovery)) await removeRecovery(tx, known);
       });
     });
@@ -157,7 +163,26 @@ export class Backups {
     return this.#parts.vault.store.exclusive("network", () => this.#inUse());
   }
 
+  /** Starts to use the server's backup if this device has created it, but has ended or lost its connection before the response. */
+  async resume() {
+    if (this.#mayHaveBegun) await this.#parts.vault.store.exclusive("network", () => this.#resume());
+  }
+
+  async #resume() {
+    const { notices, server, vault } = this.#parts;
+    const secret = await vault.transact(begunSecret);
+    const header = secret && readHeader((await server.backup()) ?? "");
+    const entryKey = header && (await entryKeyOf(header, secret));
+    if (!entryKey || entryKey.backup !== header.salt) return void (this.#mayHaveBegun = false);
+    await vault.transact(async (tx) => {
+      await switchBackup(tx, entryKey, { unconfirmed: secret });
+      await removeRecovery(tx, null);
+    });
+    notices.announce({ isBackupInUse: true });
+  }
+
   async #inUse() {
+    await this.#resume();
     const entryKey = await this.#parts.vault.transact(entryKeyInUse);
     const body = (entryKey && (await this.#parts.server.backup())) ?? "";
     const header = readHeader(body);

@@ -32,8 +32,7 @@ export class Chores {
 
   /**
    * @param {import("./parts.js").SharedParts & { backups: import("./backups.js").Backups, sealer: import("./sealer.js").Sealer,
-   *   recovery: import("./recovery.js").Recovery, secret?: import("./secret.js").SuppliedSecret,
-   *   largeGroups: import("./large-groups.js").LargeGroups }} parts
+   *   recovery: import("./recovery.js").Recovery, secret?: import("./secret.js").SuppliedSecret }} parts
    */
   constructor(parts) {
     this.#parts = parts;
@@ -86,7 +85,7 @@ export class Chores {
 
   /** Resolves with the time until the next turn. */
   async #turn() {
-    const { backups, client, exchange, largeGroups, notices, readings, recovery, sealer, secret, vault } = this.#parts;
+    const { backups, client, exchange, notices, readings, recovery, sealer, secret, vault } = this.#parts;
     let pauseMs = 0;
     const attempt = async (/** @type {() => Promise<unknown>} */ step) => {
       try {
@@ -105,6 +104,7 @@ export class Chores {
     }
     // One step's failure, such as a shard that is down, does not hold up the others.
     await attempt(() => this.#fetch());
+    await attempt(() => backups.resume());
     await attempt(() => recovery.pause());
     await attempt(() => recovery.collect());
     await attempt(() => backups.seek());
@@ -113,7 +113,6 @@ export class Chores {
     await attempt(() => this.#tell());
     await attempt(() => this.#confirm());
     await attempt(() => exchange.flush());
-    await attempt(async () => (await largeGroups.prepareNext()) && (this.#isDue = true));
     await attempt(() => exchange.publish());
     await attempt(() => backups.fill());
     await attempt(() => recovery.acknowledge());

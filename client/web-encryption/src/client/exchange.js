@@ -5,7 +5,7 @@
 
 import { codeOf, refused, unavailable } from "../errors.js";
 import { upload, uploaded } from "../rules/account.js";
-import { lookedAt, needs } from "../rules/devices.js";
+import { SMALL_MEMBERS_MAX, expireChanged, lookedAt, needs } from "../rules/devices.js";
 import { beginSessions } from "../rules/olm.js";
 import { noteDelivery } from "../rules/outbound.js";
 import { sent, unsent } from "../rules/queue.js";
@@ -25,6 +25,8 @@ export class Exchange {
   #isPublished = false;
   /** On this connection. */
   #isFetched = false;
+  /** The members whose lists were checked last. */
+  #checked = { users: "", atMs: 0 };
 
   /**
    * @param {{ vault: import("../storage/vault.js").Vault, server: import("./server.js").Server, notices: Notices,
@@ -65,6 +67,23 @@ export class Exchange {
   /** Fetches these users' devices now. */
   look(/** @type {string[]} */ users) {
     return this.#vault.store.exclusive("network", () => this.#look(users));
+  }
+
+  /**
+   * Checks the cached lists of a large group's members, and marks those that have changed. Resolves with whether it could.
+   * @param {string[]} users
+   * @param {number} sinceMs a check after that time is not repeated
+   */
+  async checkLists(users, sinceMs) {
+    if (users.length <= SMALL_MEMBERS_MAX || !this.#server.hasDeviceIds) return false;
+    await this.#vault.store.exclusive("network", async () => {
+      const [last, check] = [this.#checked, { users: users.join(), atMs: Date.now() }];
+      if (last.users === check.users && sinceMs < last.atMs && last.atMs <= check.atMs) return;
+      const listed = await this.#server.deviceIds(users);
+      await this.#vault.transact((tx) => expireChanged(tx, users, listed));
+      this.#checked = check;
+    });
+    return true;
   }
 
   /**

@@ -12,7 +12,6 @@ import { afterServerRestore } from "../rules/server-restore.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
 import { Exchange } from "./exchange.js";
-import { LargeGroups } from "./large-groups.js";
 import { Readings, readingOf } from "./readings.js";
 import { Recovery } from "./recovery.js";
 import { Sealer } from "./sealer.js";
@@ -47,7 +46,6 @@ const INDEX_WAIT_MS = 500;
 export class Parts {
   #backups;
   #sealer;
-  #largeGroups;
   #texts;
   #storesText;
   /** The connection has ended, and its token still serves for the backup. */
@@ -84,9 +82,8 @@ export class Parts {
     this.secret =
       recoverySecret &&
       new SuppliedSecret({ ...this.shared, backups, recovery, done: () => this.chores.wake() }, recoverySecret);
-    const largeGroups = (this.#largeGroups = new LargeGroups(this.shared));
     /** @type {Chores} */
-    this.chores = new Chores({ ...this.shared, backups, sealer, recovery, largeGroups, secret: this.secret });
+    this.chores = new Chores({ ...this.shared, backups, sealer, recovery, secret: this.secret });
     this.unreadable = new UnreadableMessages(given);
 
     notices.onReaders = () => void this.unreadable.load().catch(failed);
@@ -345,7 +342,6 @@ export class Parts {
     // After a failure, the background tasks try again.
     await this.recovery.pause({ isDue: body !== null }).catch((error) => notices.failed(error));
     notices.announce({ users: [vault.me.user] });
-    this.#largeGroups.begin();
     this.chores.wake();
   }
 

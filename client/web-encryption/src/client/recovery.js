@@ -134,16 +134,16 @@ export class Recovery {
     this.#isDue = true;
   }
 
-  /** Replaces any backup, also an unreadable one. */
-  async create(/** @type {Bytes} */ secret) {
+  /** Replaces any backup, also an unreadable one. With `isKept`, this device keeps the secret until the user has saved it. */
+  async create(/** @type {Bytes} */ secret, { isKept = false } = {}) {
     const inUse = await this.#backups.inUse();
-    await this.replace(secret, inUse ?? { body: await this.#parts.server.backup(), entryKey: null });
+    await this.replace(secret, inUse ?? { body: await this.#parts.server.backup(), entryKey: null }, { isKept });
   }
 
   /**
    * @param {Bytes} secret
    * @param {{ body: string | null, entryKey: EntryKey | null }} replaced the old backup, with its key if known
-   * @param {{ isSupplied?: boolean }} [source] where the secret came from
+   * @param {{ isSupplied?: boolean, isKept?: boolean }} [source] where the secret came from, and whether to keep it
    */
   async replace(secret, { body, entryKey }, source) {
     const { exchange, server, vault } = this.#parts;

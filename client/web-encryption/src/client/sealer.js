@@ -27,7 +27,7 @@ import { fetchSince, heldSince } from "./unread.js";
 
 /** Attempts in a row during which the members change. After them the message waits. */
 const ROUNDS_MAX = 3;
-/** In a small conversation, and for members without a device, the lists of devices are newer than the message, and at most so old. */
+/** The lists of devices were fetched or checked after the message was written, and at most so long ago. */
 const LISTS_AGE_MS = 10_000;
 /** A command whose outcome no tab has seen is encrypted anew after so long. */
 const KEPT_MS = 24 * 60 * 60_000;
@@ -159,9 +159,10 @@ export class Sealer {
     const recipients = await this.#recipients(conversation);
     if (!recipients) return null;
     const { members, readSeq } = recipients;
+    const isChecked = await exchange.checkLists(members, sinceMs);
     // The server's answer to the keys can show that a list of devices is stale.
     for (let rounds = 0; rounds < ROUNDS_MAX; rounds++) {
-      await exchange.prepare(members, sinceMs);
+      await exchange.prepare(members, isChecked ? 0 : sinceMs);
       if (await vault.transact(listsOtherRecovery)) await backups.inUse();
       const outcome = await vault.transact(async (tx) => {
         const meanwhile = await sealedBefore(tx, draft);

@@ -17,8 +17,8 @@ const MESSAGES_PAGE = 50;
 const ENTRIES_PAGE = 200;
 /** The level of recovery devices and of `if_header`. */
 const RECOVERY_LEVEL = 18;
-/** The level of `keeps_queue`. */
-const KEEPS_QUEUE_LEVEL = 19;
+/** The level of `keeps_queue` and of `keys/device-ids`. */
+const REMOVAL_LEVEL = 19;
 
 /**
  * The items of a list that have texts in these fields and pass the check.
@@ -57,7 +57,11 @@ export class Server {
 
   /** Whether a new header closes the old recovery device, and keeps its queue. */
   get keepsQueues() {
-    return this.#level() >= KEEPS_QUEUE_LEVEL;
+    return this.#level() >= REMOVAL_LEVEL;
+  }
+
+  get hasDeviceIds() {
+    return this.#level() >= REMOVAL_LEVEL;
   }
 
   /**
@@ -88,6 +92,12 @@ export class Server {
       recovery: this.hasRecovery || undefined,
     });
     return itemsOf(devices, ["identity_key", "signing_key", "signature"], namesDevice);
+  }
+
+  /** @returns {Promise<import("../rules/devices.js").DeviceIds[]>} */
+  async deviceIds(/** @type {string[]} */ users) {
+    const listed = (await this.#ask("POST", "keys/device-ids", { user_ids: users })).users;
+    return itemsOf(listed, [], (it) => isUser(it?.user_id) && Array.isArray(it.device_ids));
   }
 
   /**

@@ -7,12 +7,15 @@ import { aesKey, seal, unseal } from "../crypto/aes.js";
 import { isId, isUser, parsed, utf8 } from "../crypto/bytes.js";
 import { TO_BACK_UP, backupOf, inboundAt, inboundKey, keepInbound, offer, value } from "./inbound.js";
 
+/** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
 /** @typedef {import("./records.js").Transaction} Transaction */
 /** @typedef {{ id: string, body: string }} Entry */
 
 /** Like `TO_BACK_UP`, for sessions that did not fit in the full backup. They go into the next one. */
 const NO_ROOM = "no-room/";
+/** The secret of a backup that this device has asked the server to start. The response may never arrive. */
+const BEGUN = "begun-backup";
 
 /**
  * @param {Transaction} tx
@@ -30,12 +33,16 @@ function entryId(/** @type {import("./inbound.js").Inbound} */ { id, owner, firs
  * Backs up to this backup from now on, starting with all valued sessions; or with `null` to none.
  * @param {Transaction} tx
  * @param {EntryKey | null} entryKey
- * @param {{ stored?: Set<string>, isSupplied?: boolean }} [details] `stored` has the ids of entries that the backup is known to have under this key
+ * @param {{ stored?: Set<string>, isSupplied?: boolean, unconfirmed?: Bytes }} [details] `stored` has the ids of entries that the
+ *   backup is known to have under this key. `unconfirmed` is its secret, which the user has yet to save
  */
-export async function useBackup(tx, entryKey, { stored = new Set(), isSupplied = false } = {}) {
+export async function useBackup(tx, entryKey, { stored = new Set(), isSupplied = false, unconfirmed } = {}) {
   for (const key of [...(await tx.keys(TO_BACK_UP)), ...(await tx.keys(NO_ROOM))]) tx.put(key, undefined);
   if (!entryKey) return tx.put("backup", undefined);
-  tx.put("backup", { id: entryKey.backup, key: await seal(tx.hiddenKey, entryKey.key, entryKey.backup), isSupplied });
+  tx.put(BEGUN, undefined);
+  const id = entryKey.backup;
+  const kept = unconfirmed && { unconfirmed: await seal(tx.hiddenKey, unconfirmed, `unconfirmed ${id}`) };
+  tx.put("backup", { id, key: await seal(tx.hiddenKey, entryKey.key, id), isSupplied, ...kept });
   for (const key of await tx.keys("inbound/")) {
     const inbound = await inboundAt(tx, key);
     if (inbound?.isValued && !stored.has(entryId(inbound))) tx.put(TO_BACK_UP + key, true);
@@ -55,6 +62,29 @@ export async function entryKeyInUse(/** @type {Transaction} */ tx) {
   const backup = await backupOf(tx);
   const key = backup && (await unseal(tx.hiddenKey, backup.key, backup.id));
   return key && { backup: backup.id, key };
+}
+
+/**
+ * @param {Transaction} tx
+ * @param {Bytes} secret
+ */
+export async function keepBegunSecret(tx, secret) {
+  tx.put(BEGUN, { secret: await seal(tx.hiddenKey, secret, BEGUN) });
+}
+
+export async function begunSecret(/** @type {Transaction} */ tx) {
+  const begun = await tx.record(BEGUN, /** @type {{ secret: string } | null} */ (null));
+  return begun && unseal(tx.hiddenKey, begun.secret, BEGUN);
+}
+
+/** The secret of the backup in use, if the user has yet to save it. */
+export async function unconfirmedSecret(/** @type {Transaction} */ tx) {
+  const backup = await backupOf(tx);
+  return backup?.unconfirmed ? unseal(tx.hiddenKey, backup.unconfirmed, `unconfirmed ${backup.id}`) : null;
+}
+
+export async function confirmSecret(/** @type {Transaction} */ tx) {
+  delete (await backupOf(tx))?.unconfirmed;
 }
 
 /** The number of sessions that are not backed up yet, or `null` if no backup is in use. */

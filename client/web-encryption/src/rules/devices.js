@@ -1,5 +1,7 @@
 // Users' devices. A device is trusted on first use; if its keys change, it is refused from then on.
 
+import { internalUserId } from "tertulia-client";
+
 import { isSameUser } from "../crypto/bytes.js";
 import { isRecovery } from "../crypto/recovery.js";
 import { deviceMessage } from "./account.js";
@@ -16,10 +18,11 @@ import { afterChangesOf, doubtNumbers } from "./trust.js";
  * @typedef {{ user_id: string, device_id: string, name?: unknown, identity_key: string, signing_key: string,
  *   signature: string }} DeviceKeys
  */
+/** An item of `POST /v1/keys/device-ids`. @typedef {{ user_id: string, device_ids: string[] }} DeviceIds */
 
 /** The server's list of a user's devices is used for so long. */
 export const FRESH_MS = 5 * 60_000;
-/** In a conversation of at most so many members, the lists are fetched for each message. */
+/** In a conversation of at most so many members, the lists are fetched for each message. Otherwise only their ids are. */
 export const SMALL_MEMBERS_MAX = 20;
 /** A device that had no key to start a session with is asked again after so long. */
 export const CLAIM_AGAIN_MS = 60_000;
@@ -51,6 +54,22 @@ export async function needs(tx, users, sinceMs = 0) {
       .map((it) => ({ user: contact.user, device: it.id })),
   );
   return { users: stale.slice(0, ASKED_MAX).map((it) => it.user), keys: keys.slice(0, ASKED_MAX) };
+}
+
+/**
+ * Marks as stale each of these users' lists that has other devices than the server lists now.
+ * @param {Transaction} tx
+ * @param {string[]} users
+ * @param {DeviceIds[]} listed
+ */
+export async function expireChanged(tx, users, listed) {
+  const byUser = new Map(listed.map((it) => [internalUserId(it.user_id), it.device_ids]));
+  for (const contact of await Promise.all(users.map((user) => contactOf(tx, user)))) {
+    const { user } = contact;
+    const ids = (byUser.get(internalUserId(user)) ?? []).filter((device) => !isSameDevice({ user, device }, tx.me));
+    const known = withRecovery(contact).filter(isKnown);
+    if (known.length !== ids.length || !known.every((it) => ids.includes(it.id))) contact.isStale = true;
+  }
 }
 
 /**

@@ -37,12 +37,14 @@ export const UNUSED_MAX = 20_000;
 
 export const missingOf = (/** @type {Transaction} */ tx) => tx.record("missing", /** @type {Missing[]} */ ([]));
 
-/** The backup in use. `key` is sealed with the hidden key, and `identityKey` is that of its recovery device. */
+/**
+ * The backup in use. `identityKey` is that of its recovery device. `unconfirmed` is its secret, until the user has saved that.
+ * It and `key` are sealed with the hidden key.
+ * @typedef {{ id: string, key: string, identityKey?: string, isSupplied?: boolean, unconfirmed?: string }} BackupInUse
+ */
+
 export const backupOf = (/** @type {Transaction} */ tx) =>
-  tx.record(
-    "backup",
-    /** @type {{ id: string, key: string, identityKey?: string, isSupplied?: boolean } | null} */ (null),
-  );
+  tx.record("backup", /** @type {BackupInUse | null} */ (null));
 
 /**
  * Another user's device can choose any session id, so the key names the owner too.

@@ -244,6 +244,12 @@ export class Stage {
       );
       return { devices: listed.map(([device_id, { user_id, keys }]) => ({ user_id, device_id, ...keys })) };
     },
+    "POST keys/device-ids": ({ data }) => {
+      if (!(this.server.welcome.level >= 19)) return { code: "not_found" };
+      const idsOf = (user) => [...this.devices].flatMap(([id, it]) => (it.isListed && it.user_id === user ? id : []));
+      const users = data.user_ids.map((user_id) => ({ user_id, device_ids: idsOf(user_id) }));
+      return { users: users.filter((it) => it.device_ids.length > 0) };
+    },
     "POST keys/claim": ({ data }) => ({
       keys: data.devices.map((address) => {
         const { oneTime, fallback } = this.devices.get(address.device_id);

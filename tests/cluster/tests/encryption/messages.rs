@@ -27,7 +27,7 @@ impl Phone {
         Self::through(cluster, name, device, cluster.ws_url(1)).await
     }
 
-    async fn through(cluster: &Cluster, name: &str, device: &str, url: String) -> Self {
+    pub async fn through(cluster: &Cluster, name: &str, device: &str, url: String) -> Self {
         Self::with(cluster, name, device, url, false).await
     }
 

@@ -3,6 +3,7 @@
 pub mod keys;
 pub mod lives;
 pub mod messages;
+mod new_keys;
 mod new_phones;
 pub mod phones;
 pub mod recovery;

@@ -5,6 +5,7 @@ use sha2::{Digest as _, Sha256};
 use tertulia_client::{ConversationId, DeviceRemoval, Message, MessageStatus, RecoveryKey, Seq, Stage, UserId};
 use tertulia_shard_map::KeyDeviceId;
 use tertulia_test_support::{becomes, eventually};
+use tertulia_wire::limits::ENCRYPTED_MEMBERS_MAX;
 
 use super::{keys::Phone as Rest, messages::Phone, recovery::cluster};
 
@@ -254,26 +255,34 @@ async fn a_recovery_device_that_somebody_publishes_for_a_paused_backup_raises_th
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removal_reaches_the_members_of_a_large_group_whom_the_removing_device_has_never_met() {
+async fn the_sender_in_the_largest_group_notices_a_removal_and_a_new_recovery_key_by_its_next_message() {
     let cluster = cluster().await;
     let (tara, stolen) = (Phone::new(&cluster, "tara", "laptop").await, Phone::new(&cluster, "carl", "old").await);
-    let (bea, mut members) = (Phone::new(&cluster, "bea", "phone").await, vec![stolen.user()]);
-    for number in 0..20 {
-        members.push(cluster.login(&format!("other{number}")).await.user);
-    }
-    members.push(bea.user());
-    let group = tara.client.create_group("all", members).unwrap();
+    let bea = Phone::new(&cluster, "bea", "phone").await;
+    let others = (3..ENCRYPTED_MEMBERS_MAX).map(|number| UserId::from_u128(number.into()));
+    let group = tara.client.create_group("all", others.chain([stolen.user(), bea.user()]).collect()).unwrap();
     tara.client.set_encrypted(group, true).unwrap();
     tara.client.send(group, "before").unwrap();
     stolen.shows(group, &["before"]).await;
-    let new = Phone::new(&cluster, "carl", "new").await;
-    message(&new, group, 2).await;
-    // Bea has written nothing, so the new phone has asked her for no key.
+    // No device signs this removal, so nobody notifies Tara.
+    let carl = Rest::new(&cluster, "carl", 1, 1).await;
+    carl.ask("DELETE", &format!("/v1/keys/devices/{}", stolen.client.device_id()), None).await;
+    let key = bea.client.create_backup().unwrap().to_string();
     go_offline(&bea).await;
-    new.client.remove_device(stolen.client.device_id()).unwrap();
-    let queue = format!("/v1/keys/messages/{}", bea.client.device_id());
-    let (rest, sender) = (Rest::new(&cluster, "bea", 1, 1).await, new.client.device_id().to_string());
-    becomes("the statements", true, async || rest.ask("GET", &queue, None).await.to_string().contains(&sender)).await;
+    tara.client.send(group, "after").unwrap();
+    let history = format!("/v1/conversations/{group}/messages");
+    let sessions = eventually("both messages", async || {
+        let page = carl.ask("GET", &history, None).await;
+        let sessions = page["events"].as_array()?.iter().filter_map(|it| Some(it["key_version"].as_str()?.to_owned()));
+        Some(Vec::from_iter(sessions)).filter(|it| it.len() == 2)
+    });
+    let sessions = sessions.await;
+    assert_ne!(sessions[0], sessions[1]);
+    go_offline(&tara).await;
+    let next = Phone::new(&cluster, "bea", "next").await;
+    next.client.restore_backup(&key).unwrap();
+    let text = async || message(&next, group, 3).await.content.text;
+    becomes("the message after the new key", Some("after".to_owned()), text).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

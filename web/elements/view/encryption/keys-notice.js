@@ -3,7 +3,7 @@
 import { provider } from "../../model/provider.js";
 import { infoOf } from "../../model/rights.js";
 import { offersEncryption } from "../../model/session.js";
-import { isolated, keysView, newDeviceNotice, pauseAdvice } from "../../tertulia-client/views/index.js";
+import { backupAdvice, isolated, keysView, newDeviceNotice } from "../../tertulia-client/views/index.js";
 import { attempt } from "../../ui/announce.js";
 import { button, h, iconButton, redraw } from "../../ui/dom.js";
 import * as icons from "../../ui/icons.js";
@@ -91,8 +91,8 @@ export function keysNotice(app, conversation) {
       };
     if (client.outgoing(conversation).some((it) => it.state === "pending" && waiting.has(it)))
       return { text: t.web.waitingForKeys };
-    const pause = pauseAdvice(recovery, keys.getSnapshot());
-    if (!news && pause) return { text: texts[pause.hint], label: texts[pause.button.text], open: recover };
+    const advice = backupAdvice(recovery, keys.getSnapshot());
+    if (!news && advice) return { text: texts[advice.hint], label: texts[advice.button.text], open: recover };
     if (!news)
       return offer && { text: texts[offer.hint], label: texts[offer.button], open: recover, dismiss: keys.dismiss };
     const dismiss = () => attempt(devices.acknowledge(news?.userIds ?? []).then(loadNews));

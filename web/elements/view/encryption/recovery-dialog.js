@@ -45,7 +45,9 @@ export function openRecoveryDialog(keys, step = "start") {
   async function load() {
     setText(error, "");
     try {
-      showPage(await keys.reload());
+      const [recovery, key] = [await keys.reload(), await keys.unconfirmedKey()];
+      if (key && dialog.open) showKey(key);
+      else showPage(recovery);
     } catch (refusal) {
       setText(error, encryptionRefusalText(refusal));
       show(button({ class: "secondary", onclick: load }, t.retry));
@@ -93,7 +95,7 @@ export function openRecoveryDialog(keys, step = "start") {
     const end = h("input", { type: "text", ...KEY_FIELD });
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
-      if (isKeyKept(key, end.value)) dialog.close();
+      if (isKeyKept(key, end.value)) act(() => keys.confirmKey().then(() => dialog.close()));
       else setText(error, t.encryption.wrong_recovery_key);
     };
     const done = button({ class: "primary", type: "submit" }, t.encryption.confirmKey);
@@ -119,7 +121,7 @@ export function openRecoveryDialog(keys, step = "start") {
 
   const choose = (/** @type {Choice} */ { action, next, toast: done }) =>
     act(async () => {
-      const key = action && (await keys.run(action, typed.value));
+      const key = action && (await keys.run(action, typed.value, { keepsKey: true }));
       if (key) return showKey(key);
       step = next ?? step;
       if (next) showPage();

@@ -2,7 +2,7 @@
 
 import { useEffect, useState, type ComponentProps } from "react";
 import { Pressable, View } from "react-native";
-import { newDeviceNotice, pauseAdvice } from "tertulia-client/views";
+import { backupAdvice, newDeviceNotice } from "tertulia-client/views";
 import { useClient, useClientValue, useMembers } from "tertulia-react";
 import { Button, Icon, IconButton, Text, useOverlay, useSender, useTheme } from "tertulia-react-native/screens";
 import type { EncryptionScreens } from "tertulia-react-native/screens";
@@ -67,8 +67,8 @@ function useLookForDevices(userId: string) {
 export function Notice({ chat }: ComponentProps<EncryptionScreens["Notice"]>) {
   const [{ text, explain, date }, { userId: me }, { open }] = [useWords(), useClient(), useOverlay()];
   const { progress, isWaiting } = useSending(chat.id);
-  const { recovery, refusal, replacement, isBackupPaused, offer, view } = useKeys();
-  const pause = pauseAdvice(recovery, { isBackupPaused });
+  const { recovery, refusal, replacement, offer, view, ...flags } = useKeys();
+  const advice = backupAdvice(recovery, flags);
   const members = useMembers(chat.id).items.map(({ userId }) => userId);
   const users = [...new Set([me, chat.peerId ?? me, ...members])];
   const { value: changed = [], run } = useLoaded(({ devices }) => devices.withNewDevices(users), users.join());
@@ -93,9 +93,9 @@ export function Notice({ chat }: ComponentProps<EncryptionScreens["Notice"]>) {
       <Line icon="shield" text={text(news.hint, { name })} action={action} onDismiss={acknowledge(news.userIds)} />
     );
   }
-  if (pause) {
-    const action = { label: text(pause.button.text), onPress: () => open(<Recovery />) };
-    return <Line icon="warning" text={text(pause.hint)} action={action} />;
+  if (advice) {
+    const action = { label: text(advice.button.text), onPress: () => open(<Recovery />) };
+    return <Line icon="warning" text={text(advice.hint)} action={action} />;
   }
   if (offer) {
     const action = { label: text(offer.button), onPress: () => open(<Recovery />) };

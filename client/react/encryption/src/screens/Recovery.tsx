@@ -16,7 +16,9 @@ export const RecoverySheet = () => <Recovery />;
 export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
   const [{ text, date }, { close, open, toast }] = [useWords(), useOverlay()];
   const { recovery, replacement, isBackupPaused, view } = useKeys();
-  const state = useLoaded(async () => view?.reload());
+  const state = useLoaded(
+    async () => view && { recovery: await view.reload(), unconfirmed: await view.unconfirmedKey() },
+  );
   const [step, setStep] = useState(first);
   const [typed, setTyped] = useState("");
   const page = state.value && recoveryPage(recovery, step, { isBackupPaused });
@@ -27,7 +29,7 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
 
   const choose = ({ action, next, toast: done }: RecoveryChoice) =>
     state.run(async () => {
-      const key = action && (await view?.run(action, typed));
+      const key = action && (await view?.run(action, typed, { keepsKey: true }));
       if (done) toast(text(done));
       // The key is in use by now, so it is shown even if the user has closed this sheet.
       if (key) open(<NewKey recoveryKey={key} />);
@@ -42,6 +44,7 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
       if (key) open(<NewKey recoveryKey={key} />);
     });
 
+  if (state.value?.unconfirmed && !state.isBusy) return <NewKey recoveryKey={state.value.unconfirmed} />;
   if (replacement)
     return (
       <Sheet title={text("recoveryKey")} hint={text("wasReplaced", { date: date(replacement.atMs) })}>
@@ -88,6 +91,8 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
 
 function NewKey({ recoveryKey }: { recoveryKey: string }) {
   const [{ text, kit }, { close, toast, attempt }, { copyText }] = [useWords(), useOverlay(), useNative()];
+  const { view } = useKeys();
+  const confirm = () => attempt(async () => view?.confirmKey().then(() => close()));
   const copy = copyText && (() => attempt(() => copyText(recoveryKey).then(() => toast(kit.copied))));
   // What the user has typed to confirm the key. `null` while the key is still shown.
   const [typed, setTyped] = useState<string | null>(null);
@@ -104,7 +109,7 @@ function NewKey({ recoveryKey }: { recoveryKey: string }) {
             value={typed}
             onChangeText={setTyped}
           />
-          <Button label={text("confirmKey")} disabled={!isKeyKept(recoveryKey, typed)} onPress={close} />
+          <Button label={text("confirmKey")} disabled={!isKeyKept(recoveryKey, typed)} onPress={confirm} />
           <Button kind="secondary" label={text("back")} onPress={() => setTyped(null)} />
         </View>
       </Sheet>

@@ -3,13 +3,18 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::writing::{complete, write};
-use crate::app::{App, Composer, Effect, Overlay, Search};
+use crate::app::{App, Backup, Composer, Effect, Overlay, Search};
 
 impl App {
     pub(super) fn pressed_in_overlay(&mut self, key: KeyEvent, effects: &mut Vec<Effect>) {
         let Some(overlay) = &mut self.overlay else { return };
         match (overlay, key.code) {
-            (_, KeyCode::Esc) => self.overlay = None,
+            (overlay, KeyCode::Esc) => {
+                if matches!(overlay, Overlay::Backup(Backup::Created { .. })) {
+                    effects.push(Effect::ConfirmKey);
+                }
+                self.overlay = None;
+            }
             (Overlay::Help { scroll } | Overlay::Text { scroll, .. }, code) => match code {
                 KeyCode::Up | KeyCode::Char('k') => *scroll = scroll.saturating_sub(1),
                 KeyCode::Down | KeyCode::Char('j' | ' ') => *scroll += 1,

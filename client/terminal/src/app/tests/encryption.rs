@@ -157,7 +157,7 @@ fn a_changed_safety_number_shows_a_warning_until_it_is_verified_again() {
     rig.done();
     // The local user's devices are part of every safety number.
     rig.feed(Event::Client(ClientEvent::Devices(ANA)));
-    assert_eq!(rig.done(), [Effect::ReadVerifications(vec![BRUNO])]);
+    assert_eq!(rig.done(), [Effect::ReadVerifications(vec![BRUNO]), Effect::ReadUnconfirmedKey]);
 }
 
 #[test]
@@ -205,6 +205,7 @@ fn backup_asks_for_confirmation_and_shows_the_recovery_key_until_dismissed() {
     assert!(rig.done().is_empty());
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("AAAA"));
+    assert_eq!(rig.done(), [Effect::ConfirmKey]);
     // If the backup cannot be created, the overlay stops waiting.
     rig.feed(Event::Answered(RequestResult::BackupFound { is_there: false }));
     rig.types("y");

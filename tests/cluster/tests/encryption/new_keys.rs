@@ -1,0 +1,87 @@
+//! The Rust client keeps a new recovery key until the user has saved it.
+
+use std::net::SocketAddr;
+
+use tertulia_test_support::{DEADLINE, Member, becomes, eventually};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::{TcpListener, TcpStream},
+};
+
+use super::{
+    messages::{Phone, contains},
+    recovery::cluster,
+};
+
+/// Starts a proxy that closes a connection in place of the response to a new backup header. Returns its WebSocket URL.
+async fn losing_responses(router: SocketAddr) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("ws://{}/v1/ws", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((phone, _)) = listener.accept().await {
+            tokio::spawn(relay(phone, TcpStream::connect(router).await.unwrap()));
+        }
+    });
+    url
+}
+
+async fn relay(mut phone: TcpStream, mut router: TcpStream) -> std::io::Result<()> {
+    let (mut up, mut down, mut is_lost) = (vec![0; 16 * 1024], vec![0; 16 * 1024], false);
+    loop {
+        tokio::select! {
+            length = phone.read(&mut up) => match &up[..length?] {
+                [] => return Ok(()),
+                bytes => {
+                    is_lost |= contains(bytes, b"PUT /v1/keys/backup ");
+                    router.write_all(bytes).await?;
+                }
+            },
+            length = router.read(&mut down) => match &down[..length?] {
+                bytes if bytes.is_empty() || is_lost => return Ok(()),
+                bytes => phone.write_all(bytes).await?,
+            },
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_recovery_key_outlasts_a_restart_until_it_is_confirmed_or_replaced() {
+    let cluster = cluster().await;
+    let carl = Phone::new(&cluster, "carl", "phone").await;
+    carl.client.create_backup().unwrap();
+    assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None, "released programs never confirm");
+    let key = carl.client.create_recovery_key().unwrap();
+    carl.client.close();
+    let carl = Phone::new(&cluster, "carl", "phone").await;
+    assert_eq!(carl.client.unconfirmed_recovery_key().unwrap().as_ref(), Some(&key));
+    carl.client.confirm_recovery_key().unwrap();
+    assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None);
+
+    let key = eventually("a connection", async || carl.client.create_recovery_key().ok()).await;
+    let tablet = Phone::new(&cluster, "carl", "tablet").await;
+    tablet.client.restore_backup(&key.to_string()).unwrap();
+    tablet.client.create_backup().unwrap();
+    becomes("the replaced key to be erased", None, async || carl.client.unconfirmed_recovery_key().unwrap()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_first_or_later_key_whose_response_is_lost_is_used_and_shown() {
+    let cluster = cluster().await;
+    let url = losing_responses(cluster.address(Member::Router(1))).await;
+    let carl = Phone::through(&cluster, "carl", "phone", url).await;
+    let chat = carl.client.set_encrypted_with(carl.user(), true).unwrap();
+    carl.client.send_to(carl.user(), "before").unwrap();
+    carl.shows(chat, &["before"]).await;
+    for device in ["second", "third"] {
+        assert!(carl.client.create_recovery_key().is_err());
+        let key = eventually("the key", async || carl.client.unconfirmed_recovery_key().unwrap()).await;
+        carl.client.confirm_recovery_key().unwrap();
+        assert_eq!(carl.client.backup_replacement().unwrap(), None);
+        assert_eq!(carl.client.finish_backup(DEADLINE).unwrap(), 0);
+        let next = Phone::new(&cluster, "carl", device).await;
+        next.client.restore_backup(&key.to_string()).unwrap();
+        assert_ne!(next.client.not_in_backup().unwrap(), None, "it is the current key");
+        next.shows(chat, &["before"]).await;
+        next.client.close();
+    }
+}
