@@ -34,6 +34,8 @@ export class Recovery {
   /** The recovery device, once it is published on this connection, or known to be closed. @type {Published | null} */
   #published = null;
   #isDue = true;
+  /** The number of new sessions that `collect` has taken so far. */
+  #collectedCount = 0;
   /** @type {Promise<unknown>} */
   #last = Promise.resolve();
   /** @type {boolean | Promise<void> | undefined} */
@@ -172,7 +174,11 @@ export class Recovery {
     if (!header) throw refused("too_new", "the backup cannot be read");
     const entryKey = await entryKeyOf(header, secret);
     if (!entryKey) throw refused("wrong_recovery_key", "the recovery key belongs to another backup");
-    let count = (await this.#backups.restore(header, entryKey, source)) + (await this.#begin());
+    // Once the backup is in use, the background work may collect before `#begin` does.
+    const collectedBefore = this.#collectedCount;
+    let count = await this.#backups.restore(header, entryKey, source);
+    await this.#begin();
+    count += this.#collectedCount - collectedBefore;
     for (const older of await withOlderKeys(header, entryKey)) {
       if (older.backup !== header.salt && closedRecoveryOf(header, older.backup))
         count += await this.#collectAll({ body, entryKey: older });
@@ -191,12 +197,11 @@ export class Recovery {
   async #begin() {
     const { notices } = this.#parts;
     this.expect();
-    const count = await this.collect().catch((error) => (notices.failed(error), 0));
+    await this.collect().catch((error) => notices.failed(error));
     notices.announce({ isBackupInUse: true });
-    return count;
   }
 
-  /** Publishes the recovery device and takes its letters, if that is due. Resolves with the number of new sessions. */
+  /** Publishes the recovery device and takes its letters, if that is due. */
   collect() {
     const collected = this.#last.then(() => this.#collect());
     this.#last = collected.catch(() => {});
@@ -206,10 +211,10 @@ export class Recovery {
   async #collect() {
     const { exchange, server, vault } = this.#parts;
     const backup = server.hasRecovery && (await vault.transact(backupOf));
-    if (!backup) return 0;
+    if (!backup) return;
     const isPublished = this.#published?.backup === backup.id;
     const published = isPublished ? this.#published : (this.#published = await this.#publish());
-    if (!published || (isPublished && !this.#isDue)) return 0;
+    if (!published || (isPublished && !this.#isDue)) return;
     this.#isDue = false;
     try {
       // Read this device's own queue first. A session received directly from its owner can be verified, and is handled
@@ -217,14 +222,14 @@ export class Recovery {
       await exchange.catchUp();
       const { upTo, count } = await exchange.collect(published.account, published.upTo);
       published.upTo = upTo;
-      return count;
+      this.#collectedCount += count;
     } catch (error) {
       this.#published = null;
       // `not_found`: the recovery device was deleted with its backup, which another device has replaced. A paused
       // backup may never have had one.
       if (codeOf(error) !== "not_found") throw error;
       const inUse = await this.#backups.inUse();
-      if (inUse?.entryKey.backup !== backup.id || inUse.isPaused) return 0;
+      if (inUse?.entryKey.backup !== backup.id || inUse.isPaused) return;
       throw error;
     }
   }
