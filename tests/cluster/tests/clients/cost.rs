@@ -287,12 +287,18 @@ async fn record(stage: &Stage, account: &Account, client: Client, mut app: App) 
 async fn the_benchmarks_simulated_apps_send_the_same_commands_as_the_typescript_clients() {
     let stage = Stage::start(Cluster::builder().nodes(1)).await;
     for client in [Client::Current, Client::Released] {
-        let real = stage.account(&format!("real-{client:?}"), 200).await;
-        let simulated = stage.account(&format!("simulated-{client:?}"), 200).await;
-        let real = record(&stage, &real, client, App::typescript(&stage.cluster, client, &real.login)).await;
-        let simulated =
-            record(&stage, &simulated, client, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
-        let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
-        assert!(differing.is_empty(), "{client:?}, the real client first: {differing:#?}");
+        // A busy server leaves out previews, which changes the commands that follow. So one of a few attempts must agree.
+        for attempt in 1..=ATTEMPTS {
+            let real = stage.account(&format!("real-{client:?}-{attempt}"), 200).await;
+            let simulated = stage.account(&format!("simulated-{client:?}-{attempt}"), 200).await;
+            let real = record(&stage, &real, client, App::typescript(&stage.cluster, client, &real.login)).await;
+            let simulated =
+                record(&stage, &simulated, client, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
+            let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
+            if differing.is_empty() {
+                break;
+            }
+            assert!(attempt < ATTEMPTS, "{client:?}, the real client first: {differing:#?}");
+        }
     }
 }
