@@ -11,6 +11,7 @@ use tertulia_runtime::{
 const SHARED_FILE: &str = "tertulia.env";
 /// A unit reads only the file of its role. The first of these that exists is taken, because nodes need the most.
 const ROLE_FILES: [&str; 4] = ["server.env", "node.env", "router.env", "worker.env"];
+const TLS_DIR: &str = "TERTULIA__TLS__DIR";
 
 /// Loads the configuration. The caller's own variables override those of the files.
 pub fn load(args: &ConfigArgs) -> anyhow::Result<Config> {
@@ -33,6 +34,8 @@ fn variables_in(folder: &Path) -> io::Result<BTreeMap<String, String>> {
     for path in existing(SHARED_FILE).into_iter().chain(ROLE_FILES.into_iter().find_map(existing)) {
         variables.extend(parse(&fs::read_to_string(path)?));
     }
+    // A service may have a folder with only its own keys, or none. The operator's are then where `cluster.toml` says.
+    variables.retain(|name, value| name != TLS_DIR || Path::new(value).join("operator.pem").exists());
     Ok(variables)
 }
 
@@ -110,5 +113,14 @@ mod tests {
         }
         let found = variables_in(folder.path()).unwrap();
         assert_eq!(Vec::from_iter(found.values()), ["all", "node"]);
+    }
+
+    #[test]
+    fn a_services_key_folder_is_used_only_if_it_has_the_operators_certificate() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("router.env"), format!("{TLS_DIR}={}", folder.path().display())).unwrap();
+        assert!(variables_in(folder.path()).unwrap().is_empty());
+        fs::write(folder.path().join("operator.pem"), "").unwrap();
+        assert!(variables_in(folder.path()).unwrap().contains_key(TLS_DIR));
     }
 }
