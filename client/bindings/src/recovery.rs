@@ -37,15 +37,15 @@ impl TertuliaClient {
         Ok(self.0.create_recovery_key()?.to_string())
     }
 
-    /// The key from `create_recovery_key`, until it is confirmed, entered or replaced. Show it again. Ask at each start,
-    /// before a sign-out, and after the event `Devices` for this user.
+    /// The key from `create_recovery_key`, until it is confirmed, entered or replaced, or its backup is paused. Show it
+    /// again. Ask at each start, before a sign-out, and after the event `Devices` for this user.
     pub fn unconfirmed_recovery_key(&self) -> Fallible<Option<String>> {
         Ok(self.0.unconfirmed_recovery_key()?.map(|it| it.to_string()))
     }
 
-    /// Records that the user has saved the new recovery key, and erases it from this device.
-    pub fn confirm_recovery_key(&self) -> Fallible<()> {
-        Ok(self.0.confirm_recovery_key()?)
+    /// Records that the user has saved this recovery key, and erases it from this device. A newer one stays.
+    pub fn confirm_recovery_key(&self, recovery_key: String) -> Fallible<()> {
+        Ok(self.0.confirm_recovery_key(&recovery_key.parse().map_err(ClientError::from)?)?)
     }
 
     /// Sets up or restores recovery with the app's secret of 32 random bytes. Call it at each start once online, and

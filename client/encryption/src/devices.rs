@@ -7,7 +7,9 @@ use tertulia_shard_map::{KeyDeviceId, UserId};
 use vodozemac::Curve25519PublicKey;
 
 use crate::{
-    DeviceAddress, DeviceIds, DeviceKeys, Encryption, EncryptionError, Need, sign,
+    DeviceAddress, DeviceIds, DeviceKeys, Encryption, EncryptionError, Need,
+    outbound::end_sessions_of,
+    sign,
     sql::{Id, begin},
     statements::is_removed,
 };
@@ -163,7 +165,7 @@ impl Encryption {
         Ok(())
     }
 
-    /// Marks as stale each of these users' lists that has other devices than the server lists now.
+    /// Marks as stale each of these users' lists that differs from what the server lists now.
     ///
     /// # Errors
     /// If the database fails.
@@ -173,15 +175,18 @@ impl Encryption {
         users: &[UserId],
         listed: &[DeviceIds],
     ) -> Result<(), EncryptionError> {
-        let listed = BTreeMap::from_iter(listed.iter().map(|it| (it.user_id, &it.device_ids)));
+        let listed = BTreeMap::from_iter(listed.iter().map(|it| (it.user_id, it)));
         let transaction = begin(connection)?;
         for &user in users {
             let known = "SELECT device_id FROM encryption_devices WHERE user_id = ?1 AND state = 1";
             let mut known = transaction.prepare_cached(known)?;
             let known: BTreeSet<KeyDeviceId> =
                 known.query_map([Id(user)], |row| row.get(0).map(|Id(id)| id))?.collect::<Result<_, _>>()?;
-            let ids = listed.get(&user).into_iter().copied().flatten().copied();
-            if known != ids.filter(|&device| DeviceAddress { user, device } != self.address).collect() {
+            let listed = listed.get(&user);
+            let ids = listed.into_iter().flat_map(|it| &it.device_ids).copied();
+            if known != ids.filter(|&device| DeviceAddress { user, device } != self.address).collect()
+                || closed_recovery(&transaction, user)? != listed.and_then(|it| it.closed_recovery_id)
+            {
                 self.expire_device_list(&transaction, user)?;
             }
         }
@@ -214,6 +219,8 @@ impl Encryption {
             if store_device_list(&transaction, *user, &current, now_ms)? || has_other_recovery {
                 changes.users.insert(*user);
             }
+            let closed = devices.iter().find(|it| it.user_id == *user).and_then(|it| it.closed_recovery_id);
+            store_closed_recovery(&transaction, *user, closed)?;
         }
         if !changes.users.is_empty() {
             changes.unverified = self.forget_wrong_numbers(&transaction)?;
@@ -275,6 +282,26 @@ fn store_recovery(
         transaction.prepare_cached(put)?.execute(values)?;
     }
     Ok(held.is_some() || listed.is_some())
+}
+
+fn closed_recovery(connection: &Connection, user: UserId) -> Result<Option<KeyDeviceId>, EncryptionError> {
+    let closed = "SELECT (SELECT closed_recovery_id FROM encryption_users WHERE user_id = ?1)";
+    let closed: Option<Id<KeyDeviceId>> = connection.prepare_cached(closed)?.query_row([Id(user)], |row| row.get(0))?;
+    Ok(closed.map(|Id(id)| id))
+}
+
+/// A change ends the sessions that the user has. Between two lists, they may have set up recovery, restored those sessions
+/// on a new device, and removed that one.
+fn store_closed_recovery(
+    transaction: &Transaction<'_>,
+    user: UserId,
+    listed: Option<KeyDeviceId>,
+) -> Result<(), EncryptionError> {
+    let put = "UPDATE encryption_users SET closed_recovery_id = ?2 WHERE user_id = ?1 AND closed_recovery_id IS NOT ?2";
+    if transaction.prepare_cached(put)?.execute((Id(user), listed.map(Id)))? > 0 {
+        end_sessions_of(transaction, user)?;
+    }
+    Ok(())
 }
 
 /// Stores one user's device list. Returns whether it has changed.

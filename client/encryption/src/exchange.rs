@@ -35,6 +35,9 @@ pub struct DeviceKeys {
     pub identity_key: String,
     pub signing_key: String,
     pub signature: String,
+    /// The user's recovery device that was closed last.
+    #[serde(default)]
+    pub closed_recovery_id: Option<KeyDeviceId>,
 }
 
 impl DeviceKeys {
@@ -48,6 +51,9 @@ impl DeviceKeys {
 pub struct DeviceIds {
     pub user_id: UserId,
     pub device_ids: Vec<KeyDeviceId>,
+    /// The user's recovery device that was closed last.
+    #[serde(default)]
+    pub closed_recovery_id: Option<KeyDeviceId>,
 }
 
 /// An item of `POST /v1/keys/claim`.

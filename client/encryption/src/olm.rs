@@ -266,7 +266,15 @@ impl Encryption {
                 let (identity_key, signature) =
                     (identity_key.to_base64(), envelope.signature.clone().unwrap_or_default());
                 let (user_id, device_id) = (from.user, from.device);
-                let keys = DeviceKeys { user_id, device_id, name: None, identity_key, signing_key, signature };
+                let keys = DeviceKeys {
+                    user_id,
+                    device_id,
+                    name: None,
+                    identity_key,
+                    signing_key,
+                    signature,
+                    closed_recovery_id: None,
+                };
                 self.meet_unlisted(transaction, &keys, now_ms)?
             }
         };

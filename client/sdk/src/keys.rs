@@ -199,15 +199,21 @@ impl Client {
         // Only the removal of a listed device is signed.
         self.devices(self.user())?;
         let body = self.backup_header()?.unwrap_or_default();
+        let pause = || {
+            let body = body.clone();
+            self.with_key_server(|server| async move { server.pause_backup(&body).await })
+        };
+        let mut paused = Ok(());
         if let Ok(header) = BackupHeader::from_body(&body) {
             self.finish_backup(LAST_UPLOAD_TIMEOUT)?;
             self.with_keys(move |keys, store| {
                 Ok(keys.encryption().sign_pause(store.connection(), header.id().to_owned())?)
             })?;
-            // After a failure, the background work tries again.
-            let _ = self.with_key_server(|server| async move { server.pause_backup(&body).await });
+            paused = pause();
         }
         self.keys(SERVER_TIMEOUT, |answer| KeysRequest::ForgetDevice { device, pauses_backup: true, answer })?;
-        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Run(Box::new(|keys, _| keys.after_recovery_work(answer))))
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Run(Box::new(|keys, _| keys.after_recovery_work(answer))))?;
+        // The background work tries again too, but the app may end before it succeeds.
+        paused.or_else(|_| pause())
     }
 }

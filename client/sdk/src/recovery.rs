@@ -39,21 +39,25 @@ impl Client {
     }
 
     /// Returns the key from [`create_recovery_key`](Self::create_recovery_key), until it is confirmed, entered or
-    /// replaced. Show it again. Ask at each start, before a sign-out, and after [`Devices`](crate::ClientEvent::Devices)
-    /// for this user: a call that was interrupted is finished in the background.
+    /// replaced, or its backup is paused. Show it again. Ask at each start, before a sign-out, and after
+    /// [`Devices`](crate::ClientEvent::Devices) for this user: a call that was interrupted is finished in the background.
     ///
     /// # Errors
     /// If the database cannot be read.
     pub fn unconfirmed_recovery_key(&self) -> Result<Option<RecoveryKey>, ClientError> {
+        if self.uses_paused_backup()? {
+            return Ok(None);
+        }
         self.with_keys(|keys, store| Ok(keys.encryption().unconfirmed_key(store.connection())?))
     }
 
-    /// Records that the user has saved the new recovery key, and erases it from this device.
+    /// Records that the user has saved this recovery key, and erases it from this device. A newer one stays.
     ///
     /// # Errors
     /// If the database cannot be written.
-    pub fn confirm_recovery_key(&self) -> Result<(), ClientError> {
-        self.with_keys(|keys, store| Ok(keys.encryption().confirm_key(store.connection())?))
+    pub fn confirm_recovery_key(&self, key: &RecoveryKey) -> Result<(), ClientError> {
+        let key = key.clone();
+        self.with_keys(move |keys, store| Ok(keys.encryption().confirm_key(store.connection(), &key)?))
     }
 
     /// Sets up or restores recovery with a secret that the app keeps: 32 random bytes for each user. Call it at each

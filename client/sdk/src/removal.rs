@@ -41,7 +41,7 @@ impl Client {
     /// published with it. It also [pauses the backup](Self::is_backup_paused), so replace its key next.
     ///
     /// # Errors
-    /// If there is no connection, or the server refuses a request.
+    /// If there is no connection, or the server refuses a request. Call it again then, even if the device has left the list.
     pub fn remove_device(&self, device: KeyDeviceId) -> Result<DeviceRemoval, ClientError> {
         let list = || self.with_key_server(|server| async move { server.own_devices::<OwnDevices>().await });
         let sign_in = list()?.devices.iter().find(|it| it.device_id == device).and_then(|it| it.sign_in);
@@ -55,7 +55,8 @@ impl Client {
             }
             None => DeviceRemoval::StillSignedIn,
         };
-        devices.into_iter().try_for_each(|it| self.forget_device_and_pause_backup(it))?;
-        Ok(removal)
+        // One failure must not leave the other keys in place.
+        let results = Vec::from_iter(devices.into_iter().map(|it| self.forget_device_and_pause_backup(it)));
+        results.into_iter().collect::<Result<(), _>>().map(|()| removal)
     }
 }

@@ -303,9 +303,10 @@ export class PortableEncryption {
     return secret && written(secret);
   }
 
-  /** Records that the user has saved the new recovery key, and erases it from this device. Needs no connection. */
-  async confirmRecoveryKey() {
-    await this.#vault.transact(confirmSecret);
+  /** Records that the user has saved this recovery key, and erases it from this device. A newer one stays. Needs no connection. */
+  async confirmRecoveryKey(/** @type {string} */ recoveryKey) {
+    const secret = await secretOf(recoveryKey);
+    await this.#vault.transact((tx) => confirmSecret(tx, secret));
     this.#parts.shared.notices.announce({ isBackupInUse: true });
   }
 
@@ -368,7 +369,10 @@ export class PortableEncryption {
     return secret ? void (await secret.takeOver()) : this.createRecoveryKey();
   }
 
-  /** Backs up nothing more until the key is replaced. Call it before you remove a device that may have that key. */
+  /**
+   * Backs up nothing more until the key is replaced. Call it before you remove a device that may have that key. If it rejects,
+   * senders may still give keys to recovery, so call it again.
+   */
   pauseBackup() {
     return this.#parts.pauseBackup();
   }

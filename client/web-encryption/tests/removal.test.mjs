@@ -13,7 +13,7 @@ const open = (t) => Stage.open(t, { level: 19 });
 const reads = (app, event, text) =>
   eventually(`${app.user} to read ${text}`, async () => (await app.read(event)) === text);
 const usesBackup = (app) => eventually("the backup", async () => (await app.encryption.notInBackup()) === 0);
-const remove = (app, id) => app.encryption.pauseBackup().then(() => app.devices.forget(id));
+const remove = (app, id) => app.encryption.pauseBackup().finally(() => app.devices.forget(id));
 const isPaused = (app) => eventually("the pause", () => app.encryption.isBackupPaused());
 
 /** Bea has a phone and a stolen laptop. Both have her recovery key, and a message of Ana's is backed up. */
@@ -80,7 +80,8 @@ for (const server of ["withholds the statements", "keeps the old header"]) {
     if (server === "keeps the old header") stage.refuse = (route) => route === "PUT keys/backup";
     else stage.isWithheld = (letter) => letter.sender_id === "bea";
     const lettersBefore = stage.letters.length;
-    await remove(phone, laptop.id);
+    const removed = remove(phone, laptop.id);
+    await (server === "keeps the old header" ? assert.rejects(removed) : removed);
     const wasTold = ({ id }) => stage.letters.slice(lettersBefore).some((it) => it.device_id === id);
     await eventually("the statements", () => wasTold(tablet) && wasTold(ana));
     await Promise.all([phone.close(), ana.close()]);
@@ -190,12 +191,30 @@ test("a session from before the backup ends although its sender never met the re
   assert.notEqual((await ana.say(phone, "after")).key_version, before.key_version);
 });
 
+for (const size of ["small", "large"]) {
+  test(`a ${size} conversation's session ends if recovery was set up and closed between two messages`, async (t) => {
+    const stage = await open(t);
+    const [ana, phone] = [await stage.app("ana"), await stage.app("bea")];
+    const to = size === "small" ? phone : stage.largeGroup("ana", "bea");
+    stage.isWithheld = (letter) => letter.user_id === "ana";
+    const before = await ana.say(to, "before");
+    await reads(phone, before, "before");
+    const [key, laptop] = [await phone.encryption.createBackup(), await stage.app("bea")];
+    await laptop.encryption.restoreBackup(key);
+    await laptop.close();
+    await remove(phone, laptop.id);
+    const after = await ana.say(to, "after");
+    assert.notEqual(after.key_version, before.key_version);
+    assert.equal((await ana.say(to, "later")).key_version, after.key_version);
+  });
+}
+
 test("a device without the recovery key pauses a backup for which the server lists no recovery device", async (t) => {
   const stage = await open(t);
   const { stolen, key, phone, recovery } = await withWaitingKey(stage);
   stage.devices.delete(recovery.id);
   stage.refuse = (route) => route === "PUT keys/backup";
-  await remove(phone, stolen.id);
+  await assert.rejects(remove(phone, stolen.id));
   assert.equal(await phone.encryption.isBackupPaused(), true);
   const event = await (await stage.app("caro")).say(phone, "after");
   await phone.encryption.restoreBackup(key);
@@ -220,7 +239,7 @@ test("a device without the recovery key closes recovery later if the server firs
   const stage = await open(t);
   const { stolen, phone } = await withWaitingKey(stage);
   stage.refuse = (route) => route === "PUT keys/backup";
-  await remove(phone, stolen.id);
+  await assert.rejects(remove(phone, stolen.id));
   assert.deepEqual([await phone.encryption.isBackupPaused(), Boolean(stage.recoveryOf("bea"))], [true, true]);
   await phone.close();
   stage.refuse = () => false;
@@ -317,6 +336,25 @@ test("removing a sign-in without keys also pauses the backup, shown as paused un
   assert.equal(keys.getSnapshot().isBackupPaused, false);
 });
 
+test("a removal fails if the server has not paused the backup, but the device's keys are gone", async (t) => {
+  const { stage, phone, laptop } = await withStolenLaptop(t);
+  const [keys, removed] = [keysView(phone.client, phone.encryption), []];
+  keys.onRemoved(({ deviceId }) => removed.push(deviceId));
+  stage.refuse = (route) => route === "PUT keys/backup";
+  await assert.rejects(keys.removeDevice(laptop.id));
+  assert.deepEqual([removed, await keys.otherDevices()], [[laptop.id], []]);
+  stage.refuse = () => false;
+  await keys.removeDevice(laptop.id);
+  assert.equal(stage.recoveryOf("bea"), undefined);
+});
+
+test("confirming an earlier recovery key does not erase a newer one", async (t) => {
+  const { encryption } = await (await open(t)).app("bea");
+  const [shown, newer] = [await encryption.createRecoveryKey(), await encryption.createRecoveryKey()];
+  await encryption.confirmRecoveryKey(shown);
+  assert.equal(await encryption.unconfirmedRecoveryKey(), newer);
+});
+
 test("a new recovery key outlasts a restart, and the screens ask for it until it is confirmed", async (t) => {
   const stage = await open(t);
   const killed = await stage.app("bea");
@@ -328,7 +366,7 @@ test("a new recovery key outlasts a restart, and the screens ask for it until it
   const hints = () => [backupAdvice, signOutAdvice].map((advice) => advice("used", keys.getSnapshot())?.hint);
   await eventually("the advice", () => hints().every((it) => it === "keyUnconfirmed"));
   assert.equal(await keys.unconfirmedKey(), key);
-  await keys.confirmKey();
+  await keys.confirmKey(key);
   await eventually("its end", () => hints().join() === ",signOutKey");
   assert.equal(await phone.encryption.unconfirmedRecoveryKey(), null);
   await keys.run("replace");

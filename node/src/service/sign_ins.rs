@@ -51,7 +51,8 @@ impl CommandCaller {
     async fn key_sign_ins(&self) -> Result<impl Iterator<Item = SignIn> + use<>, Refusal> {
         let Self { ref shared, user, slot, serving, origin, .. } = *self;
         let found = shared.store(serving)?.key_devices(&[ServedUser { slot, epoch: serving.epoch, user }]).await;
-        let sign_ins = found.map_err(|error| shared.refusal(&error))?.into_iter().filter_map(|it| it.sign_in.value());
+        let sign_ins =
+            found.map_err(|error| shared.refusal(&error))?.into_iter().filter_map(|it| it.details.value().sign_in);
         Ok(sign_ins.filter(move |it| it.began_at_ms.is_none_or(|began| began <= origin.at_ms)))
     }
 

@@ -38,7 +38,7 @@ fn device(user: UserId) -> KeyDeviceRecord {
         signing_key,
         signature,
         one_time_keys: 0,
-        sign_in: Default::default(),
+        details: Default::default(),
     }
 }
 

@@ -55,12 +55,14 @@ impl Encryption {
         Ok(Some(RecoveryKey(key)))
     }
 
-    /// Erases the kept recovery key.
+    /// Erases the kept recovery key, if it is this one.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn confirm_key(&self, connection: &Connection) -> Result<(), EncryptionError> {
-        connection.execute("UPDATE encryption_account SET unconfirmed_key = NULL", [])?;
+    pub fn confirm_key(&self, connection: &Connection, key: &RecoveryKey) -> Result<(), EncryptionError> {
+        if self.unconfirmed_key(connection)?.as_ref() == Some(key) {
+            connection.execute("UPDATE encryption_account SET unconfirmed_key = NULL", [])?;
+        }
         Ok(())
     }
 }

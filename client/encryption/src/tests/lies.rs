@@ -247,6 +247,7 @@ fn a_device_verified_in_an_older_database_stays_verified_after_the_migration() {
                 "begun_key",
             ],
         ),
+        ("users", &["closed_recovery_id"]),
         ("queue", &["holds_up", "gives"]),
         ("inbound", &["is_restored", "is_unused"]),
         ("missing", &["is_older", "is_held", "is_found"]),

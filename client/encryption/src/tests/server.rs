@@ -28,7 +28,8 @@ impl Server {
     pub fn put(&mut self, address: DeviceAddress, upload: DeviceUpload) -> usize {
         let DeviceUpload { name, identity_key, signing_key, signature, one_time_keys, fallback_key } = upload;
         let (user_id, device_id) = (address.user, address.device);
-        let keys = DeviceKeys { user_id, device_id, name, identity_key, signing_key, signature };
+        let keys =
+            DeviceKeys { user_id, device_id, name, identity_key, signing_key, signature, closed_recovery_id: None };
         let new = Device { keys, one_time: VecDeque::new(), fallback: None, queue: Vec::new(), last: 0 };
         let device = self.devices.entry(address).or_insert(new);
         for key in one_time_keys {

@@ -97,8 +97,8 @@ pub enum Effect {
     BackUp,
     /// Read the recovery key that the user has not confirmed, if there is one.
     ReadUnconfirmedKey,
-    /// The user has written the recovery key down.
-    ConfirmKey,
+    /// The user has written this recovery key down.
+    ConfirmKey(String),
     /// Restore keys from the backup with this recovery key.
     Restore(String),
     /// Run a command in a conversation. `message` is the selected message, or else the newest.

@@ -36,8 +36,8 @@ impl EffectWorker {
                 let key = client.unconfirmed_recovery_key()?;
                 return Ok(key.map(|key| RequestResult::BackedUp { recovery_key: key.to_string() }));
             }
-            Effect::ConfirmKey => {
-                client.confirm_recovery_key()?;
+            Effect::ConfirmKey(key) => {
+                client.confirm_recovery_key(&key.parse().map_err(ClientError::from)?)?;
                 return Ok(None);
             }
             Effect::Restore(recovery_key) => RequestResult::Restored(client.restore_backup(&recovery_key)?),

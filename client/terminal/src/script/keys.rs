@@ -138,20 +138,20 @@ fn back_up(session: &ScriptSession, arguments: &KeysBackupArgs) -> anyhow::Resul
     anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
     let client = session.client();
     let keeps_backup = !arguments.replace && client.has_backup()?;
-    let recovery_key = if keeps_backup {
+    let key = if keeps_backup {
         // An earlier run may have ended before it printed its key.
         let unprinted = client.unconfirmed_recovery_key()?;
         unprinted.context("a backup already exists: restore it first, then create another with --replace")?
     } else {
         client.create_recovery_key()?
     };
-    let recovery_key = recovery_key.to_string();
+    let recovery_key = key.to_string();
     if arguments.output.json {
         print_json(&BackupLine { recovery_key: &recovery_key })?;
     } else {
         print_line(&recovery_key)?;
     }
-    client.confirm_recovery_key()?;
+    client.confirm_recovery_key(&key)?;
     if is_in_backup(client, Duration::from_secs(arguments.wait.timeout))? {
         return Ok(ExitCode::SUCCESS);
     }

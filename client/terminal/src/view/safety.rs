@@ -101,8 +101,8 @@ pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
     match backup {
         Backup::Confirming { replaces } => {
             let mut lines = paragraph(
-                "Only a recovery key opens the backup, and the key is shown once. The server stores your keys \
-                 encrypted, so that a new device can read earlier messages.",
+                "Only a recovery key opens the backup. The server stores your keys encrypted, so that a new device can \
+                 read earlier messages.",
                 Style::new(),
                 cells,
             );
@@ -123,8 +123,8 @@ pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
             lines.push(Line::default());
             lines.extend(grouped(recovery_key.split('-'), "-", LETTERS_A_ROW));
             lines.push(Line::default());
-            let what = "Write it down and keep it safe: it is shown only once. On a new device, use /restore with \
-                 this key to read your messages. Your current and future keys are backed up automatically.";
+            let what = "Write it down and keep it safe: it is not shown again after Esc. On a new device, use \
+                 /restore with this key to read your messages. Your current and future keys are backed up automatically.";
             lines.extend(paragraph(what, DIM, cells));
             lines
         }

@@ -28,11 +28,11 @@ export function signOutOthers(client: Client, encryption: KeysEncryption): Promi
  * @param {KeysEncryption} encryption
  * @param {string | OwnDevice} which as it was listed: it may have left the list since, and still be signed in
  * @param {{ signsOutOthers?: boolean }} options
- * @returns {Promise<DeviceRemoved>}
+ * @param {(removed: DeviceRemoved) => void} announce
  */
 export function removeDevice(client: Client, encryption: KeysEncryption, which: string | OwnDevice, { signsOutOthers }: {
     signsOutOthers?: boolean;
-}): Promise<DeviceRemoved>;
+}, announce: (removed: DeviceRemoved) => void): Promise<void>;
 /**
  * The notice above a chat in which these users have new devices. The user's own comes first.
  * @param {string} me

@@ -13,7 +13,7 @@ export function keysView(client: Client, encryption: KeysEncryption): {
         keepsKey?: boolean;
     }) => Promise<string | undefined>;
     unconfirmedKey: () => Promise<string | null>;
-    confirmKey: () => Promise<void>;
+    confirmKey: (key: string) => Promise<void>;
     answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
     removeDevice: (device: string | devices.OwnDevice, options?: {
         signsOutOthers?: boolean;
@@ -59,7 +59,7 @@ export type KeysEncryption = {
     createBackup(): Promise<string>;
     createRecoveryKey?(): Promise<string>;
     unconfirmedRecoveryKey?(): Promise<string | null>;
-    confirmRecoveryKey?(): Promise<unknown>;
+    confirmRecoveryKey?(key: string): Promise<unknown>;
     restoreBackup(recoveryKey: string): Promise<unknown>;
     replaceSuppliedSecret(): Promise<boolean>;
     backupReplacement?(): Promise<Keys["replacement"]>;
@@ -135,7 +135,7 @@ declare function newKeysView(client: Client, encryption: KeysEncryption): {
         keepsKey?: boolean;
     }) => Promise<string | undefined>;
     unconfirmedKey: () => Promise<string | null>;
-    confirmKey: () => Promise<void>;
+    confirmKey: (key: string) => Promise<void>;
     answerReplacement: (wasUser: "yes" | "no") => Promise<string | undefined>;
     removeDevice: (device: string | devices.OwnDevice, options?: {
         signsOutOthers?: boolean;

@@ -104,9 +104,9 @@ export async function signOutOthers(client, encryption) {
  * @param {KeysEncryption} encryption
  * @param {string | OwnDevice} which as it was listed: it may have left the list since, and still be signed in
  * @param {{ signsOutOthers?: boolean }} options
- * @returns {Promise<DeviceRemoved>}
+ * @param {(removed: DeviceRemoved) => void} announce
  */
-export async function removeDevice(client, encryption, which, { signsOutOthers = false }) {
+export async function removeDevice(client, encryption, which, { signsOutOthers = false }, announce) {
   const { id, listed } = typeof which === "string" ? { id: which } : { id: which.id, listed: which };
   const device = (await ownDevices(client, encryption)).find((it) => it.id === id) ?? listed;
   const signInId = device?.signIn?.current === false ? device.signIn.sign_in_id : null;
@@ -117,9 +117,17 @@ export async function removeDevice(client, encryption, which, { signsOutOthers =
   for (const [other, signIn] of (signInId && (await encryption.devices.signIns?.())) || [])
     if (signIn.sign_in_id === signInId && other !== encryption.deviceId) ids.add(other);
   // A sign-in without keys may have the backup's key too: a thief can withdraw a device's keys.
-  await encryption.pauseBackup?.();
+  let isPausePending = false;
+  try {
+    await encryption.pauseBackup?.();
+  } catch (error) {
+    // If the pause is signed and only the server lacks it, the keys are removed first.
+    if (!(await encryption.isBackupPaused?.())) throw error;
+    isPausePending = true;
+  }
   for (const it of ids) await encryption.devices.forget(it);
-  return { deviceId, signInId, signedOutOthers, refreshPasses: device?.refreshPasses ?? false };
+  announce({ deviceId, signInId, signedOutOthers, refreshPasses: device?.refreshPasses ?? false });
+  if (isPausePending) await encryption.pauseBackup?.();
 }
 
 /**

@@ -26,7 +26,7 @@ import { select } from "./view.js";
  *   createBackup(): Promise<string>,
  *   createRecoveryKey?(): Promise<string>,
  *   unconfirmedRecoveryKey?(): Promise<string | null>,
- *   confirmRecoveryKey?(): Promise<unknown>,
+ *   confirmRecoveryKey?(key: string): Promise<unknown>,
  *   restoreBackup(recoveryKey: string): Promise<unknown>,
  *   replaceSuppliedSecret(): Promise<boolean>,
  *   backupReplacement?(): Promise<Keys["replacement"]>,
@@ -158,9 +158,9 @@ function newKeysView(client, encryption) {
     return key && !(await encryption.isBackupPaused?.()) ? key : null;
   }
 
-  /** Records that the user has saved the new recovery key. */
-  async function confirmKey() {
-    await encryption.confirmRecoveryKey?.();
+  /** Records that the user has saved this new recovery key. */
+  async function confirmKey(/** @type {string} */ key) {
+    await encryption.confirmRecoveryKey?.(key);
     await reload().catch(() => {});
   }
 
@@ -184,7 +184,7 @@ function newKeysView(client, encryption) {
    * Runs the action of a `RecoveryChoice`. Resolves with the new recovery key if it has made one.
    * @param {RecoveryAction} action
    * @param {string} [typedKey]
-   * @param {{ keepsKey?: boolean }} [options] with `keepsKey`, a new key is the `unconfirmedKey()` until `confirmKey()`
+   * @param {{ keepsKey?: boolean }} [options] with `keepsKey`, a new key is the `unconfirmedKey()` until `confirmKey(key)`
    * @returns {Promise<string | undefined>}
    */
   async function run(action, typedKey = "", { keepsKey = false } = {}) {
@@ -210,7 +210,7 @@ function newKeysView(client, encryption) {
 
   /**
    * Answers whether it was the user who replaced the backup. *No* signs out all other devices, removes the unverified
-   * ones, and replaces the recovery key. It then resolves with the new key, which awaits `confirmKey()`, unless the
+   * ones, and replaces the recovery key. It then resolves with the new key, which awaits `confirmKey(key)`, unless the
    * app supplies the secret.
    * @param {"yes" | "no"} wasUser
    */
@@ -257,7 +257,7 @@ function newKeysView(client, encryption) {
    * @param {{ signsOutOthers?: boolean }} [options]
    */
   async function removeDevice(device, options = {}) {
-    announce(await devices.removeDevice(client, encryption, device, options));
+    await devices.removeDevice(client, encryption, device, options, announce);
     // The removal may have brought the user below the limit of devices, so check this device again.
     await checkDevice();
     const recovery = await reload().catch(() => keys.recovery);

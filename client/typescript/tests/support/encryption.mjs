@@ -134,8 +134,8 @@ export class FakeEncryption {
     return this.unconfirmed;
   }
 
-  async confirmRecoveryKey() {
-    this.unconfirmed = null;
+  async confirmRecoveryKey(key) {
+    if (key === this.unconfirmed) this.unconfirmed = null;
   }
 
   async restoreBackup(key) {

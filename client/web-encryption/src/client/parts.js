@@ -340,9 +340,10 @@ export class Parts {
     // Signed first, so that it holds even if the server refuses or only pretends.
     await vault.transact((tx) => retireBackup(tx, body));
     // After a failure, the background tasks try again.
-    await this.recovery.pause({ isDue: body !== null }).catch((error) => notices.failed(error));
-    notices.announce({ users: [vault.me.user] });
-    this.chores.wake();
+    await this.recovery.pause({ isDue: body !== null }).finally(() => {
+      notices.announce({ users: [vault.me.user] });
+      this.chores.wake();
+    });
   }
 
   /** The server was restored from a backup, and may have lost keys that it had taken. */

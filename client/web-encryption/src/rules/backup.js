@@ -83,8 +83,13 @@ export async function unconfirmedSecret(/** @type {Transaction} */ tx) {
   return backup?.unconfirmed ? unseal(tx.hiddenKey, backup.unconfirmed, `unconfirmed ${backup.id}`) : null;
 }
 
-export async function confirmSecret(/** @type {Transaction} */ tx) {
-  delete (await backupOf(tx))?.unconfirmed;
+/**
+ * @param {Transaction} tx
+ * @param {Bytes} secret
+ */
+export async function confirmSecret(tx, secret) {
+  if ((await unconfirmedSecret(tx))?.every((byte, place) => byte === secret[place]))
+    delete (await backupOf(tx))?.unconfirmed;
 }
 
 /** The number of sessions that are not backed up yet, or `null` if no backup is in use. */

@@ -6,7 +6,7 @@ import { isSameUser } from "../crypto/bytes.js";
 import { isRecovery } from "../crypto/recovery.js";
 import { deviceMessage } from "./account.js";
 import { addUser, contactOf, isKnown, isSameDevice, isWithin, untoldUsers, withRecovery } from "./records.js";
-import { dropQueued, isRemoved } from "./statements.js";
+import { dropQueued, endSessionsOf, isRemoved } from "./statements.js";
 import { afterChangesOf, doubtNumbers } from "./trust.js";
 
 /** @typedef {import("./records.js").Address} Address */
@@ -16,9 +16,12 @@ import { afterChangesOf, doubtNumbers } from "./trust.js";
 /**
  * An item of `POST /v1/keys/query`.
  * @typedef {{ user_id: string, device_id: string, name?: unknown, identity_key: string, signing_key: string,
- *   signature: string }} DeviceKeys
+ *   signature: string, closed_recovery_id?: unknown }} DeviceKeys
  */
-/** An item of `POST /v1/keys/device-ids`. @typedef {{ user_id: string, device_ids: string[] }} DeviceIds */
+/**
+ * An item of `POST /v1/keys/device-ids`.
+ * @typedef {{ user_id: string, device_ids: string[], closed_recovery_id?: unknown }} DeviceIds
+ */
 
 /** The server's list of a user's devices is used for so long. */
 export const FRESH_MS = 5 * 60_000;
@@ -57,18 +60,20 @@ export async function needs(tx, users, sinceMs = 0) {
 }
 
 /**
- * Marks as stale each of these users' lists that has other devices than the server lists now.
+ * Marks as stale each of these users' lists that differs from what the server lists now.
  * @param {Transaction} tx
  * @param {string[]} users
  * @param {DeviceIds[]} listed
  */
 export async function expireChanged(tx, users, listed) {
-  const byUser = new Map(listed.map((it) => [internalUserId(it.user_id), it.device_ids]));
+  const byUser = new Map(listed.map((it) => [internalUserId(it.user_id), it]));
   for (const contact of await Promise.all(users.map((user) => contactOf(tx, user)))) {
     const { user } = contact;
-    const ids = (byUser.get(internalUserId(user)) ?? []).filter((device) => !isSameDevice({ user, device }, tx.me));
+    const item = byUser.get(internalUserId(user));
+    const ids = (item?.device_ids ?? []).filter((device) => !isSameDevice({ user, device }, tx.me));
     const known = withRecovery(contact).filter(isKnown);
     if (known.length !== ids.length || !known.every((it) => ids.includes(it.id))) contact.isStale = true;
+    if (closedRecoveryIn(item) !== contact.closedRecovery) contact.isStale = true;
   }
 }
 
@@ -104,6 +109,7 @@ export async function lookedAt(tx, users, listed) {
       Object.assign(device, { state: "gone", wasGone: true, told: 0 });
       await dropQueued(tx, contact, device.id);
     }
+    await noteClosedRecovery(tx, contact, closedRecoveryIn(listed.find((it) => isSameUser(it.user_id, user))));
     contact.devices.sort(byId);
     Object.assign(contact, { lookedAtMs: tx.nowMs, isStale: false });
     if (states() === before) continue;
@@ -144,6 +150,19 @@ async function meetRecovery(tx, contact, keys) {
 }
 
 /**
+ * A change ends the sessions that the user has. Between two lists, they may have set up recovery, restored those sessions on a
+ * new device, and removed that one.
+ * @param {Transaction} tx
+ * @param {Contact} contact
+ * @param {string | undefined} id
+ */
+async function noteClosedRecovery(tx, contact, id) {
+  if (id === contact.closedRecovery) return;
+  contact.closedRecovery = id;
+  await endSessionsOf(tx, contact.user);
+}
+
+/**
  * Records a device that has written to this one and is not listed, as after its sign-out. It is gone from the start, so it
  * gets nothing and is not verified. Resolves with `null` if it has not signed its keys, or another device has removed it.
  * @param {Transaction} tx
@@ -162,6 +181,9 @@ export async function meetUnlisted(tx, keys) {
 }
 
 const byId = (/** @type {Device} */ one, /** @type {Device} */ other) => (one.id < other.id ? -1 : 1);
+
+const closedRecoveryIn = (/** @type {DeviceKeys | DeviceIds | undefined} */ item) =>
+  typeof item?.closed_recovery_id === "string" ? item.closed_recovery_id.slice(0, 26) : undefined;
 
 const nameIn = (/** @type {DeviceKeys} */ { name }) => (typeof name === "string" ? name.slice(0, 256) : null);
 

@@ -144,7 +144,7 @@ async function keep(tx, contact, statement) {
  * @param {Transaction} tx
  * @param {string} user
  */
-async function endSessionsOf(tx, user) {
+export async function endSessionsOf(tx, user) {
   for (const key of await tx.keys("outbound/")) {
     const session = await tx.record(key, /** @type {import("./outbound.js").Outbound | null} */ (null));
     if (!session?.pickle) continue;

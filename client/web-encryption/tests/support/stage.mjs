@@ -217,6 +217,10 @@ export class Stage {
     return answer instanceof Response ? answer : Response.json(answer, { status: answer.code ? 400 : 200 });
   }
 
+  #closed(user) {
+    return { closed_recovery_id: [...this.devices].findLast(([, it]) => it.isClosed && it.user_id === user)?.[0] };
+  }
+
   #isOtherHeader(user, expected) {
     return expected !== undefined && expected !== (this.backups.get(user)?.body ?? "");
   }
@@ -242,12 +246,19 @@ export class Stage {
       const listed = [...this.devices].filter(
         ([id, it]) => it.isListed && data.user_ids.includes(it.user_id) && (data.recovery || !isRecovery(id)),
       );
-      return { devices: listed.map(([device_id, { user_id, keys }]) => ({ user_id, device_id, ...keys })) };
+      return {
+        devices: listed.map(([device_id, { user_id, keys }]) => ({
+          user_id,
+          device_id,
+          ...keys,
+          ...this.#closed(user_id),
+        })),
+      };
     },
     "POST keys/device-ids": ({ data }) => {
       if (!(this.server.welcome.level >= 19)) return { code: "not_found" };
       const idsOf = (user) => [...this.devices].flatMap(([id, it]) => (it.isListed && it.user_id === user ? id : []));
-      const users = data.user_ids.map((user_id) => ({ user_id, device_ids: idsOf(user_id) }));
+      const users = data.user_ids.map((user_id) => ({ user_id, device_ids: idsOf(user_id), ...this.#closed(user_id) }));
       return { users: users.filter((it) => it.device_ids.length > 0) };
     },
     "POST keys/claim": ({ data }) => ({

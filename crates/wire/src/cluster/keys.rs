@@ -43,9 +43,20 @@ pub struct KeyDeviceRecord {
     pub signature: String,
     /// The number of unclaimed one-time keys.
     pub one_time_keys: u32,
-    /// The sign-in with which it last published its keys. Since level 19.
+    /// Since level 19.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
-    pub sign_in: Open<Option<SignIn>>,
+    pub details: Open<KeyDeviceDetails>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct KeyDeviceDetails {
+    /// The sign-in with which the device last published its keys.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sign_in: Option<SignIn>,
+    /// The recovery device of its user that was closed last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed_recovery: Option<KeyDeviceId>,
 }
 
 /// Creates a device or adds keys to it. Fields that are `None` keep their values.

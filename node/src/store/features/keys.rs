@@ -1,7 +1,12 @@
 //! Reads for end-to-end encryption: devices with keys, their queued messages, and backups. `lane::keys` writes them.
 
+use std::collections::BTreeMap;
+
 use tertulia_shard_map::{DeviceMessageId, Epoch, KeyDeviceId, QueuePosition, Slot, UserId};
-use tertulia_wire::cluster::{BackupEntry, DeviceAddress, DeviceMessageRecord, KeyDeviceRecord};
+use tertulia_wire::{
+    Open, SignIn,
+    cluster::{BackupEntry, DeviceAddress, DeviceMessageRecord, KeyDeviceDetails, KeyDeviceRecord},
+};
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
@@ -13,10 +18,11 @@ use crate::store::{
     counter, user_column, user_from,
 };
 
-/// Reads a user's active devices by the primary key's (slot, user_id).
+/// Reads a user's active and closed devices by the primary key's (slot, user_id). The last column is when one was closed.
 pub(in crate::store) const DEVICES: &str = of_users!(
-    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in \
-     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id AND d.state = 1"
+    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in, \
+     CASE WHEN d.state = 3 THEN d.used_at_ms END \
+     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id AND d.state <> 2"
 );
 /// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
 /// at most a thousand rows.
@@ -48,7 +54,22 @@ impl Store {
     /// The active devices of these users.
     pub async fn key_devices(&self, users: &[ServedUser]) -> Result<Vec<KeyDeviceRecord>, StoreError> {
         let rows = self.rows_of_users((Query::Keys, DEVICES), users, None).await?;
-        rows.iter().filter_map(|(user, row)| device(*user, row).transpose()).collect()
+        let (mut active, mut last_closed) = (Vec::new(), BTreeMap::new());
+        for (user, row) in &rows {
+            // The outer join returns an all-NULL row for a user without devices.
+            let Some(id) = row.try_get::<_, Option<Uuid>>(USER_COLUMNS)? else { continue };
+            let address = DeviceAddress { user: *user, device: KeyDeviceId::from_bytes(id.into_bytes()) };
+            if let Some(closed_at_ms) = row.try_get::<_, Option<i64>>(9)? {
+                let last = last_closed.entry(*user).or_insert((closed_at_ms, address.device));
+                *last = (closed_at_ms, address.device).max(*last);
+            } else {
+                active.push((address, row));
+            }
+        }
+        active
+            .into_iter()
+            .map(|(address, row)| device(address, last_closed.get(&address.user).map(|it| it.1), row))
+            .collect()
     }
 
     /// The messages queued for the device after a position, in order, and whether there is more than `limit`. `None` if
@@ -135,18 +156,21 @@ pub(in crate::store) fn position_column(position: QueuePosition) -> i64 {
     i64::try_from(position.get()).unwrap_or(i64::MAX).min(i64::MAX / 2)
 }
 
-/// `None` for the all-NULL row that the outer join returns when there is no device.
-fn device(user: UserId, row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError> {
-    let Some(id) = row.try_get::<_, Option<Uuid>>(USER_COLUMNS)? else { return Ok(None) };
-    Ok(Some(KeyDeviceRecord {
-        address: DeviceAddress { user, device: KeyDeviceId::from_bytes(id.into_bytes()) },
+fn device(
+    address: DeviceAddress,
+    closed_recovery: Option<KeyDeviceId>,
+    row: &Row,
+) -> Result<KeyDeviceRecord, StoreError> {
+    let sign_in: Open<Option<SignIn>> = open(row, 8)?;
+    Ok(KeyDeviceRecord {
+        address,
         name: row.try_get(3)?,
         identity_key: row.try_get(4)?,
         signing_key: row.try_get(5)?,
         signature: row.try_get(6)?,
         one_time_keys: u32::try_from(row.try_get::<_, i32>(7)?).unwrap_or(0),
-        sign_in: open(row, 8)?,
-    }))
+        details: Open::new(KeyDeviceDetails { sign_in: sign_in.value(), closed_recovery }),
+    })
 }
 
 /// Decodes a row of a device's queue.

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use tertulia_client::DeviceState;
 use tertulia_test_support::{DEADLINE, Member, becomes, eventually};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -50,11 +51,12 @@ async fn a_new_recovery_key_outlasts_a_restart_until_it_is_confirmed_or_replaced
     let carl = Phone::new(&cluster, "carl", "phone").await;
     carl.client.create_backup().unwrap();
     assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None, "released programs never confirm");
-    let key = carl.client.create_recovery_key().unwrap();
+    let [earlier, key] = [(); 2].map(|()| carl.client.create_recovery_key().unwrap());
+    carl.client.confirm_recovery_key(&earlier).unwrap();
     carl.client.close();
     let carl = Phone::new(&cluster, "carl", "phone").await;
     assert_eq!(carl.client.unconfirmed_recovery_key().unwrap().as_ref(), Some(&key));
-    carl.client.confirm_recovery_key().unwrap();
+    carl.client.confirm_recovery_key(&key).unwrap();
     assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None);
 
     let key = eventually("a connection", async || carl.client.create_recovery_key().ok()).await;
@@ -62,6 +64,29 @@ async fn a_new_recovery_key_outlasts_a_restart_until_it_is_confirmed_or_replaced
     tablet.client.restore_backup(&key.to_string()).unwrap();
     tablet.client.create_backup().unwrap();
     becomes("the replaced key to be erased", None, async || carl.client.unconfirmed_recovery_key().unwrap()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removal_fails_if_its_pause_is_not_confirmed_but_the_keys_are_gone() {
+    let cluster = cluster().await;
+    let url = losing_responses(cluster.address(Member::Router(1))).await;
+    let carl = Phone::through(&cluster, "carl", "phone", url).await;
+    let stolen = Phone::new(&cluster, "carl", "laptop").await;
+    stolen.client.create_backup().unwrap();
+    let stolen = stolen.client.device_id();
+    assert!(carl.client.remove_device(stolen).is_err());
+    let devices = carl.client.devices(carl.user()).unwrap();
+    assert!(devices.iter().all(|it| it.address.device != stolen || it.state == DeviceState::Gone), "{devices:?}");
+    carl.client.remove_device(stolen).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_unconfirmed_key_of_a_paused_backup_is_not_shown() {
+    let cluster = cluster().await;
+    let (carl, stolen) = (Phone::new(&cluster, "carl", "phone").await, Phone::new(&cluster, "carl", "laptop").await);
+    carl.client.create_recovery_key().unwrap();
+    carl.client.remove_device(stolen.client.device_id()).unwrap();
+    assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -75,7 +100,7 @@ async fn a_first_or_later_key_whose_response_is_lost_is_used_and_shown() {
     for device in ["second", "third"] {
         assert!(carl.client.create_recovery_key().is_err());
         let key = eventually("the key", async || carl.client.unconfirmed_recovery_key().unwrap()).await;
-        carl.client.confirm_recovery_key().unwrap();
+        carl.client.confirm_recovery_key(&key).unwrap();
         assert_eq!(carl.client.backup_replacement().unwrap(), None);
         assert_eq!(carl.client.finish_backup(DEADLINE).unwrap(), 0);
         let next = Phone::new(&cluster, "carl", device).await;

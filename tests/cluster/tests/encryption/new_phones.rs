@@ -27,6 +27,17 @@ async fn sends(from: &Phone, to: &Phone, text: &str) -> ConversationId {
     chat
 }
 
+/// Whether the conversation's second encrypted message has another session than the first.
+async fn has_new_session(member: &Rest, conversation: ConversationId) -> bool {
+    let history = format!("/v1/conversations/{conversation}/messages");
+    let compare = async || {
+        let page = member.ask("GET", &history, None).await;
+        let mut sessions = page["events"].as_array()?.iter().filter_map(|it| it["key_version"].as_str());
+        Some(sessions.next()? != sessions.next()?)
+    };
+    eventually("both messages", compare).await
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_senders_new_device_shows_who_cannot_decrypt_a_message_until_it_is_sent_again() {
     let cluster = cluster().await;
@@ -150,7 +161,8 @@ async fn backup_of(carl: &Rest) -> (Vec<Value>, bool) {
     let page = carl.ask("GET", "/v1/keys/backup/entries", None).await;
     let query = json!({ "user_ids": [carl.login.user], "recovery": true });
     let listed = carl.ask("POST", "/v1/keys/query", Some(query)).await.to_string();
-    (page["entries"].as_array().unwrap().iter().map(|it| it["id"].clone()).collect(), listed.contains("0REC0VERY0"))
+    let has_recovery = listed.contains(r#""device_id":"0REC0VERY0"#);
+    (page["entries"].as_array().unwrap().iter().map(|it| it["id"].clone()).collect(), has_recovery)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -270,14 +282,7 @@ async fn the_sender_in_the_largest_group_notices_a_removal_and_a_new_recovery_ke
     let key = bea.client.create_backup().unwrap().to_string();
     go_offline(&bea).await;
     tara.client.send(group, "after").unwrap();
-    let history = format!("/v1/conversations/{group}/messages");
-    let sessions = eventually("both messages", async || {
-        let page = carl.ask("GET", &history, None).await;
-        let sessions = page["events"].as_array()?.iter().filter_map(|it| Some(it["key_version"].as_str()?.to_owned()));
-        Some(Vec::from_iter(sessions)).filter(|it| it.len() == 2)
-    });
-    let sessions = sessions.await;
-    assert_ne!(sessions[0], sessions[1]);
+    assert!(has_new_session(&carl, group).await);
     go_offline(&tara).await;
     let next = Phone::new(&cluster, "bea", "next").await;
     next.client.restore_backup(&key).unwrap();
@@ -334,4 +339,30 @@ async fn a_message_queued_offline_is_encrypted_if_encryption_was_turned_on_meanw
     carl.shows(group, &["written offline"]).await;
     let history = tara.ask("GET", &format!("/v1/conversations/{group}/messages"), None).await.to_string();
     assert!(history.contains("ciphertext") && !history.contains("written offline"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_session_ends_if_recovery_was_set_up_and_closed_between_two_messages() {
+    let cluster = cluster().await;
+    for others in [0, 20] {
+        let [tara, name] = ["tara", "carl"].map(|name| format!("{name}{others}"));
+        let (tara, carl) = (Phone::new(&cluster, &tara, &tara).await, Phone::new(&cluster, &name, &name).await);
+        let members = (1..=others).map(UserId::from_u128).chain([carl.user()]);
+        let group = tara.client.create_group("all", members.collect()).unwrap();
+        tara.client.set_encrypted(group, true).unwrap();
+        tara.client.send(group, "before").unwrap();
+        carl.shows(group, &["before"]).await;
+        go_offline(&carl).await;
+        // No device signs these changes, so nobody notifies Tara.
+        let recovery = KeyDeviceId::of_recovery(&Sha256::digest("first"));
+        let rest = Rest::new(&cluster, &name, 1, recovery.to_u128()).await;
+        rest.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "first" }))).await;
+        rest.put(&[], Some("f")).await;
+        let pause = json!({ "body": "paused", "if_header": "first", "keeps_queue": true });
+        rest.ask("PUT", "/v1/keys/backup", Some(pause)).await;
+        let listed = rest.ask("POST", "/v1/keys/query", Some(json!({ "user_ids": [carl.user()] }))).await;
+        assert_eq!(listed["devices"][0]["closed_recovery_id"], json!(recovery));
+        tara.client.send(group, "after").unwrap();
+        assert!(has_new_session(&rest, group).await, "with {others} other members");
+    }
 }

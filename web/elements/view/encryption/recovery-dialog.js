@@ -95,7 +95,7 @@ export function openRecoveryDialog(keys, step = "start") {
     const end = h("input", { type: "text", ...KEY_FIELD });
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
-      if (isKeyKept(key, end.value)) act(() => keys.confirmKey().then(() => dialog.close()));
+      if (isKeyKept(key, end.value)) act(() => keys.confirmKey(key).then(() => dialog.close()));
       else setText(error, t.encryption.wrong_recovery_key);
     };
     const done = button({ class: "primary", type: "submit" }, t.encryption.confirmKey);

@@ -92,7 +92,7 @@ export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
 function NewKey({ recoveryKey }: { recoveryKey: string }) {
   const [{ text, kit }, { close, toast, attempt }, { copyText }] = [useWords(), useOverlay(), useNative()];
   const { view } = useKeys();
-  const confirm = () => attempt(async () => view?.confirmKey().then(() => close()));
+  const confirm = () => attempt(async () => view?.confirmKey(recoveryKey).then(() => close()));
   const copy = copyText && (() => attempt(() => copyText(recoveryKey).then(() => toast(kit.copied))));
   // What the user has typed to confirm the key. `null` while the key is still shown.
   const [typed, setTyped] = useState<string | null>(null);

@@ -10,8 +10,8 @@ impl App {
         let Some(overlay) = &mut self.overlay else { return };
         match (overlay, key.code) {
             (overlay, KeyCode::Esc) => {
-                if matches!(overlay, Overlay::Backup(Backup::Created { .. })) {
-                    effects.push(Effect::ConfirmKey);
+                if let Overlay::Backup(Backup::Created { recovery_key }) = overlay {
+                    effects.push(Effect::ConfirmKey(recovery_key.clone()));
                 }
                 self.overlay = None;
             }

@@ -205,7 +205,7 @@ fn backup_asks_for_confirmation_and_shows_the_recovery_key_until_dismissed() {
     assert!(rig.done().is_empty());
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("AAAA"));
-    assert_eq!(rig.done(), [Effect::ConfirmKey]);
+    assert_eq!(rig.done(), [Effect::ConfirmKey(RECOVERY_KEY.into())]);
     // If the backup cannot be created, the overlay stops waiting.
     rig.feed(Event::Answered(RequestResult::BackupFound { is_there: false }));
     rig.types("y");

@@ -124,6 +124,9 @@ pub struct KeyDevice {
     identity_key: String,
     signing_key: String,
     signature: String,
+    /// The user's recovery device that was closed last. When this changes, stop using the sessions that the user has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    closed_recovery_id: Option<KeyDeviceId>,
 }
 
 /// The users whose devices' ids to return.
@@ -145,6 +148,9 @@ pub struct UserDeviceIds {
     user_id: UserId,
     /// Includes the recovery device.
     device_ids: Vec<KeyDeviceId>,
+    /// The user's recovery device that was closed last. When this changes, stop using the sessions that the user has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    closed_recovery_id: Option<KeyDeviceId>,
 }
 
 /// The devices to claim keys for.
@@ -256,9 +262,11 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     responses((status = 200, description = "The ids", body = DeviceIds)))]
 pub async fn query_device_ids(user: AsUser, Body(body): Body<DeviceIdsQuery>) -> Result<Json<DeviceIds>, Problem> {
     let devices = visible_devices(&user, body.user_ids, ENCRYPTED_MEMBERS_MAX as usize).await?;
-    let users = devices
-        .chunk_by(|one, next| one.user_id == next.user_id)
-        .map(|own| UserDeviceIds { user_id: own[0].user_id, device_ids: own.iter().map(|it| it.device_id).collect() });
+    let users = devices.chunk_by(|one, next| one.user_id == next.user_id).map(|own| UserDeviceIds {
+        user_id: own[0].user_id,
+        device_ids: own.iter().map(|it| it.device_id).collect(),
+        closed_recovery_id: own[0].closed_recovery_id,
+    });
     Ok(Json(DeviceIds { users: users.collect() }))
 }
 
@@ -334,8 +342,8 @@ impl From<OneTimeKey> for SignedKey {
 
 impl OwnKeyDevice {
     fn new(record: KeyDeviceRecord, caller: SignInId) -> Self {
-        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, one_time_keys, sign_in } = record;
-        let sign_in = sign_in.value().map(|it| KeyDeviceSignIn {
+        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, one_time_keys, details } = record;
+        let sign_in = details.value().sign_in.map(|it| KeyDeviceSignIn {
             sign_in_id: it.id,
             current: it.id == caller,
             refresh_passes: matches!(it.renewal, Renewal::KeepsNothing { .. }),
@@ -346,9 +354,10 @@ impl OwnKeyDevice {
 
 impl From<KeyDeviceRecord> for KeyDevice {
     fn from(record: KeyDeviceRecord) -> Self {
-        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, .. } = record;
+        let KeyDeviceRecord { address, name, identity_key, signing_key, signature, details, .. } = record;
         let DeviceAddress { user: user_id, device: device_id } = address;
-        Self { user_id, device_id, name, identity_key, signing_key, signature }
+        let closed_recovery_id = details.value().closed_recovery;
+        Self { user_id, device_id, name, identity_key, signing_key, signature, closed_recovery_id }
     }
 }
 

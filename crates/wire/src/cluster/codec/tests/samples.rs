@@ -154,7 +154,7 @@ fn keys_calls() -> Vec<Call> {
 
 fn keys_answers() -> Vec<CallReply> {
     let device = KeyDeviceRecord {
-        sign_in: Default::default(),
+        details: Default::default(),
         address: address(),
         name: None,
         identity_key: "i".into(),
