@@ -1,2 +1,2 @@
--- The user's recovery device that was closed last, as the server has listed it.
+-- The server's last closed_recovery_id for this user.
 ALTER TABLE encryption_users ADD COLUMN closed_recovery_id BLOB;

@@ -35,7 +35,7 @@ pub struct DeviceKeys {
     pub identity_key: String,
     pub signing_key: String,
     pub signature: String,
-    /// The user's recovery device that was closed last.
+    /// Changes whenever a recovery device of the user is closed or erased.
     #[serde(default)]
     pub closed_recovery_id: Option<KeyDeviceId>,
 }
@@ -51,7 +51,7 @@ impl DeviceKeys {
 pub struct DeviceIds {
     pub user_id: UserId,
     pub device_ids: Vec<KeyDeviceId>,
-    /// The user's recovery device that was closed last.
+    /// Changes whenever a recovery device of the user is closed or erased.
     #[serde(default)]
     pub closed_recovery_id: Option<KeyDeviceId>,
 }

@@ -40,7 +40,7 @@ import { fromCrockford, internalUserId, isSameUser } from "../crypto/bytes.js";
  * @property {boolean} isStale
  * @property {Device[]} devices in the order of their ids, without this device
  * @property {Device} [recovery] the recovery device that the server lists
- * @property {string} [closedRecovery] the id of the recovery device that was closed last
+ * @property {string} [closedRecovery] the server's last `closed_recovery_id` for this user
  * @property {Statement[]} statements
  * @property {Compared | null} compared
  * @property {number} [acknowledgedAtMs] the user has been shown the devices that were seen until then

@@ -54,7 +54,7 @@ pub struct KeyDeviceDetails {
     /// The sign-in with which the device last published its keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in: Option<SignIn>,
-    /// The recovery device of its user that was closed last.
+    /// An id that changes whenever a recovery device of its user is closed or erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed_recovery: Option<KeyDeviceId>,
 }

@@ -1,7 +1,8 @@
 //! Reads for end-to-end encryption: devices with keys, their queued messages, and backups. `lane::keys` writes them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use aws_lc_rs::digest::{SHA256, digest};
 use tertulia_shard_map::{DeviceMessageId, Epoch, KeyDeviceId, QueuePosition, Slot, UserId};
 use tertulia_wire::{
     Open, SignIn,
@@ -18,11 +19,12 @@ use crate::store::{
     counter, user_column, user_from,
 };
 
-/// Reads a user's active and closed devices by the primary key's (slot, user_id). The last column is when one was closed.
+/// Reads a user's active devices and former recovery devices, by the primary key's (slot, user_id). The last column is
+/// whether one is active.
 pub(in crate::store) const DEVICES: &str = of_users!(
-    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in, \
-     CASE WHEN d.state = 3 THEN d.used_at_ms END \
-     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id AND d.state <> 2"
+    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in, d.state = 1 \
+     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id \
+         AND (d.state = 1 OR is_recovery_device(d.device_id))"
 );
 /// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
 /// at most a thousand rows.
@@ -54,22 +56,19 @@ impl Store {
     /// The active devices of these users.
     pub async fn key_devices(&self, users: &[ServedUser]) -> Result<Vec<KeyDeviceRecord>, StoreError> {
         let rows = self.rows_of_users((Query::Keys, DEVICES), users, None).await?;
-        let (mut active, mut last_closed) = (Vec::new(), BTreeMap::new());
+        let (mut active, mut closed) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
         for (user, row) in &rows {
             // The outer join returns an all-NULL row for a user without devices.
             let Some(id) = row.try_get::<_, Option<Uuid>>(USER_COLUMNS)? else { continue };
             let address = DeviceAddress { user: *user, device: KeyDeviceId::from_bytes(id.into_bytes()) };
-            if let Some(closed_at_ms) = row.try_get::<_, Option<i64>>(9)? {
-                let last = last_closed.entry(*user).or_insert((closed_at_ms, address.device));
-                *last = (closed_at_ms, address.device).max(*last);
-            } else {
+            if row.try_get(9)? {
                 active.push((address, row));
+            } else {
+                closed.entry(*user).or_default().insert(address.device);
             }
         }
-        active
-            .into_iter()
-            .map(|(address, row)| device(address, last_closed.get(&address.user).map(|it| it.1), row))
-            .collect()
+        let closed = BTreeMap::from_iter(closed.into_iter().map(|(user, devices)| (user, id_of_all(&devices))));
+        active.into_iter().map(|(address, row)| device(address, closed.get(&address.user).copied(), row)).collect()
     }
 
     /// The messages queued for the device after a position, in order, and whether there is more than `limit`. `None` if
@@ -154,6 +153,12 @@ pub(in crate::store) fn device_message_column(id: DeviceMessageId) -> Uuid {
 /// Clamps a position supplied by a client, so that additions in SQL cannot overflow.
 pub(in crate::store) fn position_column(position: QueuePosition) -> i64 {
     i64::try_from(position.get()).unwrap_or(i64::MAX).min(i64::MAX / 2)
+}
+
+/// One id for all of a user's former recovery devices. Their rows are never deleted, so it never has an earlier value.
+fn id_of_all(devices: &BTreeSet<KeyDeviceId>) -> KeyDeviceId {
+    let bytes = Vec::from_iter(devices.iter().flat_map(|it| it.to_bytes()));
+    KeyDeviceId::of_recovery(digest(&SHA256, &bytes).as_ref())
 }
 
 fn device(

@@ -110,7 +110,7 @@ impl Phone {
         }
     }
 
-    async fn acknowledge(&self, up_to: u64) {
+    pub async fn acknowledge(&self, up_to: u64) {
         self.ask("DELETE", &format!("/v1/keys/messages/{}?up_to={up_to}", self.device), None).await;
     }
 }

@@ -360,9 +360,64 @@ async fn a_session_ends_if_recovery_was_set_up_and_closed_between_two_messages()
         rest.put(&[], Some("f")).await;
         let pause = json!({ "body": "paused", "if_header": "first", "keeps_queue": true });
         rest.ask("PUT", "/v1/keys/backup", Some(pause)).await;
-        let listed = rest.ask("POST", "/v1/keys/query", Some(json!({ "user_ids": [carl.user()] }))).await;
-        assert_eq!(listed["devices"][0]["closed_recovery_id"], json!(recovery));
         tara.client.send(group, "after").unwrap();
         assert!(has_new_session(&rest, group).await, "with {others} other members");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_id_of_closed_recovery_devices_never_returns_to_an_earlier_value() {
+    let cluster = cluster().await;
+    let carl = Rest::new(&cluster, "carl", 1, 1).await;
+    carl.put(&[], Some("f")).await;
+    let query = json!({ "user_ids": [carl.login.user] });
+    let listed = async || {
+        carl.ask("POST", "/v1/keys/query", Some(query.clone())).await["devices"][0]["closed_recovery_id"].take()
+    };
+    let (mut seen, mut closed) = (vec![listed().await], Vec::new());
+    // Without `keeps_queue`, as from an old client, the server erases all recovery devices.
+    for (number, header, keeps_queue) in [(1, "first", true), (2, "second", true), (3, "third", false)] {
+        let replace = async |old: &str, new: &str, keeps_queue: bool| {
+            let body = json!({ "body": new, "if_header": old, "keeps_queue": keeps_queue });
+            carl.ask("PUT", "/v1/keys/backup", Some(body)).await;
+        };
+        replace(if closed.is_empty() { "" } else { "paused" }, header, true).await;
+        let recovery =
+            Rest::new(&cluster, "carl", 1, KeyDeviceId::of_recovery(&Sha256::digest(header)).to_u128()).await;
+        recovery.put(&[], Some("f")).await;
+        carl.send(&[carl.message(number, &recovery)]).await;
+        assert_eq!(recovery.waiting().await.len(), 1);
+        replace(header, "paused", keeps_queue).await;
+        closed.push(recovery);
+        let now = listed().await;
+        assert!(!seen.contains(&now), "after {header}: {now} is among {seen:?}");
+        if let [older, _] = &closed[..] {
+            older.acknowledge(1).await;
+            assert_eq!(listed().await, now, "after a late acknowledgement");
+        }
+        seen.push(now);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_message_that_a_pause_kept_from_recovery_is_reported_to_its_sender_and_can_be_sent_again() {
+    let cluster = cluster().await;
+    let phone = async |name, device| Phone::new(&cluster, name, device).await;
+    let (tara, broken, stolen) =
+        (phone("tara", "laptop").await, phone("carl", "old").await, phone("carl", "laptop").await);
+    let key = broken.client.create_backup().unwrap().to_string();
+    broken.client.remove_device(stolen.client.device_id()).unwrap();
+    go_offline(&broken).await;
+    let chat = sends(&tara, &broken, "during the pause").await;
+
+    let carl = phone("carl", "new").await;
+    assert_eq!(carl.client.restore_backup(&key).unwrap(), 0);
+    message(&carl, chat, 1).await;
+    carl.client.mark_as_read(chat).unwrap();
+    let id = message(&tara, chat, 1).await.id;
+    let shown = async || (tara.client.unreadable_by(id).unwrap(), message(&tara, chat, 1).await.status);
+    becomes("the notice", (vec![carl.user()], MessageStatus::Delivered), shown).await;
+    tara.client.send_again(id).unwrap();
+    let text = async || message(&carl, chat, 2).await.content.text;
+    becomes("the copy", Some("during the pause".to_owned()), text).await;
 }

@@ -124,7 +124,7 @@ pub struct KeyDevice {
     identity_key: String,
     signing_key: String,
     signature: String,
-    /// The user's recovery device that was closed last. When this changes, stop using the sessions that the user has.
+    /// Changes whenever a recovery device of the user is closed or erased. Then stop using the sessions that the user has.
     #[serde(skip_serializing_if = "Option::is_none")]
     closed_recovery_id: Option<KeyDeviceId>,
 }
@@ -148,7 +148,7 @@ pub struct UserDeviceIds {
     user_id: UserId,
     /// Includes the recovery device.
     device_ids: Vec<KeyDeviceId>,
-    /// The user's recovery device that was closed last. When this changes, stop using the sessions that the user has.
+    /// Changes whenever a recovery device of the user is closed or erased. Then stop using the sessions that the user has.
     #[serde(skip_serializing_if = "Option::is_none")]
     closed_recovery_id: Option<KeyDeviceId>,
 }
