@@ -77,7 +77,7 @@ async fn a_removal_fails_if_its_pause_is_not_confirmed_but_the_keys_are_gone() {
     assert!(carl.client.remove_device(stolen).is_err());
     let devices = carl.client.devices(carl.user()).unwrap();
     assert!(devices.iter().all(|it| it.address.device != stolen || it.state == DeviceState::Gone), "{devices:?}");
-    carl.client.remove_device(stolen).unwrap();
+    assert_eq!(carl.client.remove_device(stolen).unwrap(), tertulia_client::DeviceRemoval::RefreshPasses);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
