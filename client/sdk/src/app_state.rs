@@ -39,6 +39,11 @@ impl Default for AppState {
 }
 
 impl AppState {
+    /// The conversations on screen.
+    pub fn shown(&self) -> impl Iterator<Item = ConversationId> {
+        self.shown.iter().copied()
+    }
+
     pub fn observe(&mut self, input: &Input, now: Instant) {
         match input {
             Input::Stage(stage) => {
@@ -91,7 +96,7 @@ impl AppState {
             }
             (stage, _) => stage,
         };
-        let mut inputs: Vec<Input> = self.shown.iter().copied().map(Input::Shown).collect();
+        let mut inputs: Vec<Input> = self.shown().map(Input::Shown).collect();
         inputs.push(Input::Watch(self.watched.iter().copied().collect()));
         inputs.push(Input::Met(self.met.iter().copied().collect()));
         inputs.extend(self.is_idle.then_some(Input::Idle(true)));

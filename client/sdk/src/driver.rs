@@ -6,6 +6,7 @@
 //! once, and the app's state is passed to the next engine. A panic is handled like a failed commit.
 
 mod connection;
+mod late_readers;
 mod push;
 mod reading;
 mod requests;
@@ -47,6 +48,7 @@ use crate::{
     socket::{self, Events, Generation, SocketEvent},
 };
 
+use late_readers::LateReaders;
 pub use reading::Seen;
 pub use requests::{Request, Requests};
 
@@ -144,6 +146,7 @@ struct Driver {
     /// Whether encryption or push registration is in progress, as last reported to the engine.
     keys_underway: bool,
     reading: reading::Reading,
+    late_readers: LateReaders,
     clock: ServerClock,
     /// Whether this connection has fetched everything that changed before it opened.
     is_synced: bool,
@@ -194,6 +197,7 @@ impl Driver {
             touched: Touched::default(),
             keys_underway: false,
             reading: reading::Reading::default(),
+            late_readers: LateReaders::default(),
             clock,
             is_synced: false,
         }
@@ -247,7 +251,7 @@ impl Driver {
         }
         let engine = self.engine.wakes_at().map(|at| self.began + Duration::from_millis(at.as_ms()));
         let keys = self.encrypter.wakes_in(&mut self.store).map(|wait| Instant::now() + wait);
-        engine.into_iter().chain(keys).chain(self.reading.retry_at).min()
+        engine.into_iter().chain(keys).chain(self.reading.retry_at).chain(self.late_readers.retry_at).min()
     }
 
     fn woken(&mut self, effects: &mut Vec<Effect>) {
@@ -284,6 +288,7 @@ impl Driver {
             touched.conversations.iter().for_each(|it| self.reading.changed(*it));
             self.touched.merge(touched);
             inputs.extend(self.advance_reading());
+            inputs.extend(self.advance_late_readers());
             if self.connection == Connection::Online && self.clock.begins_to_doubt() {
                 inputs.extend([Reachability::Down, Reachability::Up].map(Input::Network));
             }
@@ -347,6 +352,7 @@ impl Driver {
                 Err(error) => return self.recover(&error),
             }
             self.encrypter.observe(&changes);
+            self.late_readers.observe(&changes);
             if changes.contains(&Change::ForgetRows) {
                 self.reading.forget_shown();
                 self.encrypter.server_restored();
@@ -423,6 +429,7 @@ impl Driver {
             Notice::Connection(connection) => {
                 let was_online = std::mem::replace(&mut self.connection, connection) == Connection::Online;
                 self.reading.connection_changed();
+                self.late_readers = LateReaders::of(self.app_state.shown());
                 if was_online || connection == Connection::Online {
                     self.keep_clock(self.engine.welcomed_at_ms().filter(|_| !was_online));
                 }
@@ -453,6 +460,7 @@ impl Driver {
             }
             Notice::Presence(presence) => ClientEvent::Presence(presence),
             Notice::Answered { ticket: reading::TICKET, answer } => return self.report_answered(answer),
+            Notice::Answered { ticket: late_readers::TICKET, answer } => return self.members_answered(answer),
             Notice::Answered { ticket, answer } if Encrypter::owns_ticket(ticket) => {
                 return self.encrypter.answered(ticket, answer);
             }

@@ -18,6 +18,7 @@ mod commit;
 mod disappear;
 mod files;
 mod kept;
+mod late_readers;
 mod load;
 mod membership;
 mod message;

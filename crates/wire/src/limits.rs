@@ -100,6 +100,8 @@ client_limits! {
     BLOCKS_PAGE_MAX: u32 = 500;
     /// Default number of users in one page of blocks.
     BLOCKS_PAGE_DEFAULT: u32 = 100;
+    /// How many of a group's newest events have their receipts pushed to their senders.
+    RECEIPT_EVENTS: usize = 32;
     /// Most users whose presence one session has subscribed to.
     PRESENCE_USERS_MAX: usize = 200;
     /// How long a `dm:typing` lasts unless it is repeated, in milliseconds.

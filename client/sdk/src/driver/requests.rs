@@ -95,6 +95,9 @@ impl Driver {
         match request {
             Request::Input(input) => {
                 self.app_state.observe(&input, Instant::now());
+                if let Input::Shown(conversation) = input {
+                    self.late_readers.check(conversation);
+                }
                 // The user is back or the network is, so retry a failed database now.
                 if matches!(input, Input::Stage(Stage::Foreground) | Input::Network(Reachability::Up)) {
                     self.load_soon();

@@ -40,7 +40,7 @@ pub const HOT_CONVERSATION_STATEMENTS: [(&str, &str); 3] =
     [("conversations", LOAD), ("newest events", NEWEST), ("members", MEMBERS)];
 
 /// How many of the newest events are loaded and cached for a group, and for a direct conversation.
-pub const NEWEST_EVENTS: usize = 32;
+pub const NEWEST_EVENTS: usize = tertulia_wire::limits::RECEIPT_EVENTS;
 pub const NEWEST_DIRECT_EVENTS: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -7,6 +7,7 @@ pub mod client_guide;
 mod cost;
 pub mod five_clients;
 pub mod hermes;
+mod late_readers;
 pub mod offline;
 pub mod outbox_files;
 pub mod phone_disk;
