@@ -238,9 +238,13 @@ impl NodeService {
 
             // Calls that group several operations of one feature.
             Call::ReadKeys(KeysRead::Devices { slot, users }) => {
-                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.key_devices(&users).await };
                 let answer = |devices| CallReply::ReadKeys(KeysFound::Devices(devices));
-                self.read_users(self.of_users(slot, &users, KEYS_QUERY_USERS_MAX), (trace, reply), answer, read);
+                self.read_users(
+                    self.of_users(slot, &users, KEYS_QUERY_USERS_MAX),
+                    (trace, reply),
+                    answer,
+                    keys::devices,
+                );
             }
             Call::ReadKeys(read) => {
                 let served = checked(self.keys_slot(|map| read.slot(map)), read.validate().map_err(keys::invalid));

@@ -4,12 +4,16 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{ShardMap, Slot};
 use tertulia_wire::{
-    cluster::{CallReply, InvalidKeys, KeysFound, KeysRead, Refusal},
+    Open,
+    cluster::{CallReply, InvalidKeys, KeyDeviceRecord, KeysFound, KeysRead, READING, Refusal},
     limits::{BACKUP_PAGE_MAX, DEVICE_QUEUE_PAGE_MAX},
 };
 
 use super::{NodeService, Shared};
-use crate::cluster::slots::Serving;
+use crate::{
+    cluster::slots::Serving,
+    store::{ServedUser, Store, StoreError},
+};
 
 impl NodeService {
     pub(super) fn keys_slot(&self, of: impl FnOnce(&ShardMap) -> Option<Slot>) -> Result<(Slot, Serving), Refusal> {
@@ -25,6 +29,21 @@ impl NodeService {
 
 pub(super) fn invalid(keys: InvalidKeys) -> Refusal {
     Refusal::Invalid(keys.to_string())
+}
+
+pub(super) async fn devices(
+    shared: Arc<Shared>,
+    store: Arc<Store>,
+    users: Vec<ServedUser>,
+) -> Result<Vec<KeyDeviceRecord>, StoreError> {
+    let mut devices = store.key_devices(&users).await?;
+    // An older router cannot decode a record that has details.
+    if shared.peers.level() < READING {
+        for device in &mut devices {
+            device.details = Open::default();
+        }
+    }
+    Ok(devices)
 }
 
 pub(super) async fn find(

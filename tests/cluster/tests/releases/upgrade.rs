@@ -4,10 +4,12 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     process,
+    sync::Arc,
 };
 
 use serde_json::{Value, json};
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, Level, Seq, UserId};
+use sha2::{Digest as _, Sha256};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, KeyDeviceId, Level, Seq, UserId};
 use tertulia_test_support::{
     Builder, Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message,
     device::Held, eventually, eventually_within, within,
@@ -18,9 +20,12 @@ use tertulia_wire::{
     cluster::{self, Outdated},
 };
 
-use crate::fixtures::{
-    commands::{command, keep, send},
-    talking::Talking,
+use crate::{
+    encryption::keys::Phone as KeysApi,
+    fixtures::{
+        commands::{command, keep, send},
+        talking::Talking,
+    },
 };
 
 release_tests! { v0_1_0, V0_1_0:
@@ -43,6 +48,7 @@ release_tests! { v0_4_0, V0_4_0:
 }
 
 release_tests! { v0_5_0, V0_5_0:
+    an_old_router_lists_the_devices_of_a_user_who_has_replaced_a_backup,
     each_process_once_while_people_chat,
     with_rollbacks_while_people_chat,
 }
@@ -342,4 +348,19 @@ async fn with_rollbacks_while_people_chat(release: Release) {
         .await;
     }
     cluster.assert_no_errors();
+}
+
+async fn an_old_router_lists_the_devices_of_a_user_who_has_replaced_a_backup(release: Release) {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).long_timeouts().release(&release);
+    let cluster = Arc::new(builder.start().await);
+    reaches_level(&cluster, release.level).await;
+    let carl = KeysApi::new(&cluster, "carl", 1, 1).await;
+    carl.put(&[], Some("f")).await;
+    carl.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "first" }))).await;
+    let recovery = KeyDeviceId::of_recovery(&Sha256::digest("first"));
+    KeysApi::new(&cluster, "carl", 1, recovery.to_u128()).await.put(&[], Some("f")).await;
+    carl.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "second" }))).await;
+    restart(&cluster, Member::Node(1), As::Today).await;
+    let listed = carl.ask("POST", "/v1/keys/query", Some(json!({ "user_ids": [carl.login.user] }))).await;
+    assert_eq!(listed["devices"][0]["device_id"], carl.device);
 }
