@@ -220,7 +220,10 @@ impl Encryption {
                 changes.users.insert(*user);
             }
             let closed = devices.iter().find(|it| it.user_id == *user).and_then(|it| it.closed_recovery_id);
-            store_closed_recovery(&transaction, *user, closed)?;
+            if store_closed_recovery(&transaction, *user, closed)? {
+                // Between two lists, they may have set up recovery, restored sessions on a new device, and removed that.
+                end_sessions_of(&transaction, *user, self.user())?;
+            }
         }
         if !changes.users.is_empty() {
             changes.unverified = self.forget_wrong_numbers(&transaction)?;
@@ -290,18 +293,14 @@ fn closed_recovery(connection: &Connection, user: UserId) -> Result<Option<KeyDe
     Ok(closed.map(|Id(id)| id))
 }
 
-/// A change ends the sessions that the user has. Between two lists, they may have set up recovery, restored those sessions
-/// on a new device, and removed that one.
+/// Returns whether it has changed.
 fn store_closed_recovery(
     transaction: &Transaction<'_>,
     user: UserId,
     listed: Option<KeyDeviceId>,
-) -> Result<(), EncryptionError> {
+) -> Result<bool, EncryptionError> {
     let put = "UPDATE encryption_users SET closed_recovery_id = ?2 WHERE user_id = ?1 AND closed_recovery_id IS NOT ?2";
-    if transaction.prepare_cached(put)?.execute((Id(user), listed.map(Id)))? > 0 {
-        end_sessions_of(transaction, user)?;
-    }
-    Ok(())
+    Ok(transaction.prepare_cached(put)?.execute((Id(user), listed.map(Id)))? > 0)
 }
 
 /// Stores one user's device list. Returns whether it has changed.

@@ -269,7 +269,10 @@ pub fn end_session(transaction: &Transaction<'_>, conversation: ConversationId) 
 
 /// Ends the sessions that were shared with this user. A removed device of theirs could have any of these from the
 /// backup, even one that was never sent to it.
-pub fn end_sessions_of(transaction: &Transaction<'_>, user: UserId) -> Result<(), EncryptionError> {
+pub fn end_sessions_of(transaction: &Transaction<'_>, user: UserId, me: UserId) -> Result<(), EncryptionError> {
+    if user == me {
+        return end_all_sessions(transaction);
+    }
     let over = "UPDATE encryption_outbound AS o SET pickle = NULL WHERE pickle IS NOT NULL \
                 AND EXISTS (SELECT 1 FROM encryption_shares s WHERE s.session_id = o.session_id AND s.user_id = ?1)";
     transaction.prepare_cached(over)?.execute([Id(user)])?;

@@ -11,7 +11,7 @@ use crate::{
     DeviceAddress, Encryption, EncryptionError,
     body::Body,
     devices::CLAIM_AGAIN_MS,
-    outbound::{end_all_sessions, end_sessions_of},
+    outbound::end_sessions_of,
     sql::{Id, begin},
     statements::Statement,
 };
@@ -107,10 +107,8 @@ impl Encryption {
                 continue;
             }
             is_new = true;
-            if statement.is_removal() && user == self.user() {
-                end_all_sessions(transaction)?;
-            } else if statement.is_removal() {
-                end_sessions_of(transaction, user)?;
+            if statement.is_removal() {
+                end_sessions_of(transaction, user, self.user())?;
             }
         }
         Ok(is_new)

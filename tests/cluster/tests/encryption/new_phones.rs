@@ -344,9 +344,9 @@ async fn a_message_queued_offline_is_encrypted_if_encryption_was_turned_on_meanw
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_session_ends_if_recovery_was_set_up_and_closed_between_two_messages() {
     let cluster = cluster().await;
-    for others in [0, 20] {
-        let [tara, name] = ["tara", "carl"].map(|name| format!("{name}{others}"));
-        let (tara, carl) = (Phone::new(&cluster, &tara, &tara).await, Phone::new(&cluster, &name, &name).await);
+    for (others, whose) in [(0, "carl"), (20, "carl"), (0, "tara"), (20, "tara")] {
+        let [tara, carl, name] = ["tara", "carl", whose].map(|name| format!("{name}{others}{whose}"));
+        let (tara, carl) = (Phone::new(&cluster, &tara, &tara).await, Phone::new(&cluster, &carl, &carl).await);
         let members = (1..=others).map(UserId::from_u128).chain([carl.user()]);
         let group = tara.client.create_group("all", members.collect()).unwrap();
         tara.client.set_encrypted(group, true).unwrap();
@@ -361,7 +361,7 @@ async fn a_session_ends_if_recovery_was_set_up_and_closed_between_two_messages()
         let pause = json!({ "body": "paused", "if_header": "first", "keeps_queue": true });
         rest.ask("PUT", "/v1/keys/backup", Some(pause)).await;
         tara.client.send(group, "after").unwrap();
-        assert!(has_new_session(&rest, group).await, "with {others} other members");
+        assert!(has_new_session(&rest, group).await, "the recovery of {whose}, with {others} other members");
     }
 }
 
