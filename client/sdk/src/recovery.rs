@@ -48,6 +48,10 @@ impl Client {
         if self.uses_paused_backup()? {
             return Ok(None);
         }
+        self.stored_recovery_key()
+    }
+
+    fn stored_recovery_key(&self) -> Result<Option<RecoveryKey>, ClientError> {
         self.with_keys(|keys, store| Ok(keys.encryption().unconfirmed_key(store.connection())?))
     }
 
@@ -237,18 +241,21 @@ impl Client {
     }
 
     /// Waits until the backup has all keys of this device, for at most `timeout`. Returns how many it still lacks,
-    /// which is all if this device uses no backup. Call it before a sign-out that erases the keys, and warn the user
-    /// unless it returns 0.
+    /// which is all if this device uses no backup, or a paused one whose recovery key was never confirmed. Call it before
+    /// a sign-out that erases the keys, and warn the user unless it returns 0.
     ///
     /// # Errors
     /// If the database cannot be read.
     pub fn finish_backup(&self, timeout: Duration) -> Result<u64, ClientError> {
         let began = Instant::now();
         loop {
-            let Some(left) = self.not_in_backup()? else {
+            let is_paused = self.uses_paused_backup()?;
+            // That key is no longer shown, so nobody can open the backup once this device is erased.
+            let is_closed = is_paused && self.stored_recovery_key()?.is_some();
+            let Some(left) = self.not_in_backup()?.filter(|_| !is_closed) else {
                 return self.with_keys(|keys, store| Ok(keys.encryption().session_count(store.connection())?));
             };
-            if left == 0 || began.elapsed() >= timeout || self.uses_paused_backup()? {
+            if left == 0 || began.elapsed() >= timeout || is_paused {
                 return Ok(left);
             }
             std::thread::sleep(UPLOAD_POLL);

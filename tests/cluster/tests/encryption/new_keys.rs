@@ -81,12 +81,18 @@ async fn a_removal_fails_if_its_pause_is_not_confirmed_but_the_keys_are_gone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_unconfirmed_key_of_a_paused_backup_is_not_shown() {
+async fn the_unconfirmed_key_of_a_paused_backup_is_not_shown_and_no_key_counts_as_backed_up() {
     let cluster = cluster().await;
     let (carl, stolen) = (Phone::new(&cluster, "carl", "phone").await, Phone::new(&cluster, "carl", "laptop").await);
-    carl.client.create_recovery_key().unwrap();
+    let chat = carl.client.set_encrypted_with(carl.user(), true).unwrap();
+    carl.client.send_to(carl.user(), "before").unwrap();
+    stolen.shows(chat, &["before"]).await;
+    let key = carl.client.create_recovery_key().unwrap();
     carl.client.remove_device(stolen.client.device_id()).unwrap();
     assert_eq!(carl.client.unconfirmed_recovery_key().unwrap(), None);
+    assert_eq!(carl.client.finish_backup(DEADLINE).unwrap(), 1);
+    carl.client.confirm_recovery_key(&key).unwrap();
+    assert_eq!(carl.client.finish_backup(DEADLINE).unwrap(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
