@@ -1,4 +1,4 @@
-//! The growing delay before a failed database is tried again. A full disk stays full until someone frees space.
+//! The growing delay before a failed database or request is tried again. A full disk stays full until someone frees space.
 
 use std::time::Duration;
 

@@ -13,10 +13,11 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{Driver, explain};
+use crate::backoff::FailureBackoff;
 
 /// The ticket of this module's requests. It cannot collide with those of the app or of the encryption.
 pub const TICKET: Ticket = Ticket(1 << 61);
-const RETRY_DELAY: Duration = Duration::from_secs(2);
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Default)]
 pub struct LateReaders {
@@ -26,6 +27,7 @@ pub struct LateReaders {
     in_flight: Option<(ConversationId, Seq)>,
     /// The conversation that has another page of members, and the member after whom that begins.
     next_page: Option<(ConversationId, UserId)>,
+    backoff: FailureBackoff,
     /// After a failure, no work is done until this time.
     pub retry_at: Option<Instant>,
 }
@@ -37,6 +39,13 @@ impl LateReaders {
 
     pub fn check(&mut self, conversation: ConversationId) {
         self.due.insert(conversation);
+    }
+
+    fn retry(&mut self, conversation: ConversationId, retry_after_ms: u64) {
+        let now = Instant::now();
+        self.retry_at =
+            Some(now + self.backoff.failed(now) + Duration::from_millis(retry_after_ms).min(RETRY_AFTER_MAX));
+        self.check(conversation);
     }
 
     /// Checks the conversations that got a page of history, which may have older messages of the user.
@@ -80,11 +89,11 @@ impl Driver {
         let Some((conversation, seq)) = self.late_readers.in_flight.take() else { return };
         let page = match answer {
             Ok(Reply::MemberPage(page)) => page,
-            Err(RequestFailure::Refused(error)) if !error.retryable => return,
-            _ => {
-                self.late_readers.check(conversation);
-                return self.late_readers.retry_at = Some(Instant::now() + RETRY_DELAY);
+            Err(RequestFailure::Refused(error)) if error.retryable => {
+                return self.late_readers.retry(conversation, error.retry_after_ms.unwrap_or(0));
             }
+            // A new connection checks again.
+            _ => return,
         };
         self.late_readers.next_page =
             page.members.last().filter(|_| page.has_more).map(|it| (conversation, it.user_id));
