@@ -35,7 +35,6 @@ use crate::{
     driver::{self, Problem, Request, Requests},
     encryption::{Encrypter, beside, remove_beside},
     live::Live,
-    removal::RemovedSignIns,
     tls::{self, Trust},
 };
 
@@ -119,7 +118,6 @@ struct Inner {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// The other user of each direct conversation that the app has asked for. Its first message must name that user.
     met: Mutex<HashMap<ConversationId, UserId>>,
-    removed_sign_ins: RemovedSignIns,
     always_encrypt: bool,
 }
 
@@ -162,7 +160,6 @@ impl Client {
             announcer,
             thread,
             met,
-            removed_sign_ins: RemovedSignIns::default(),
             always_encrypt,
         };
         Ok(Self(Arc::new(inner)))
@@ -190,10 +187,6 @@ impl Client {
     /// The id under which this device publishes its keys.
     pub fn device_id(&self) -> KeyDeviceId {
         self.0.device
-    }
-
-    pub(crate) fn removed_sign_ins(&self) -> &RemovedSignIns {
-        &self.0.removed_sign_ins
     }
 
     pub(crate) fn requests(&self) -> &Requests {

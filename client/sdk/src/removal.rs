@@ -1,10 +1,5 @@
 //! Removes a device as a whole: its sign-in, its notifications and its keys.
 
-use std::{
-    collections::HashMap,
-    sync::{Mutex, PoisonError},
-};
-
 use serde::Deserialize;
 use tertulia_shard_map::{KeyDeviceId, SignInId};
 
@@ -34,25 +29,11 @@ struct OwnDevice {
     sign_in: Option<DeviceSignIn>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 struct DeviceSignIn {
     sign_in_id: SignInId,
     current: bool,
     refresh_passes: bool,
-}
-
-/// The sign-ins of the devices whose removal has begun. A repeated removal needs them, because the server's list no
-/// longer has those devices.
-#[derive(Debug, Default)]
-pub struct RemovedSignIns(Mutex<HashMap<KeyDeviceId, DeviceSignIn>>);
-
-impl RemovedSignIns {
-    /// Records the sign-in that the server lists, and returns the last one that it has listed.
-    fn update(&self, device: KeyDeviceId, listed: Option<DeviceSignIn>) -> Option<DeviceSignIn> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        known.extend(listed.map(|it| (device, it)));
-        known.get(&device).copied()
-    }
 }
 
 impl Client {
@@ -63,8 +44,7 @@ impl Client {
     /// If there is no connection, or the server refuses a request. Call it again then, even if the device has left the list.
     pub fn remove_device(&self, device: KeyDeviceId) -> Result<DeviceRemoval, ClientError> {
         let list = || self.with_key_server(|server| async move { server.own_devices::<OwnDevices>().await });
-        let listed = list()?.devices.iter().find(|it| it.device_id == device).and_then(|it| it.sign_in);
-        let sign_in = self.removed_sign_ins().update(device, listed);
+        let sign_in = list()?.devices.iter().find(|it| it.device_id == device).and_then(|it| it.sign_in);
         let mut devices = vec![device];
         let removal = match sign_in.filter(|it| !it.current) {
             Some(DeviceSignIn { sign_in_id, refresh_passes, .. }) => {

@@ -106,7 +106,7 @@ impl Driver {
 }
 
 fn receipt_of(conversation_id: ConversationId, member: &Member) -> Change {
-    // Joining sets the watermarks, although the member has read nothing.
+    // A member who has seen only their own joining has not read the messages before it.
     let since_joining = |mark| if mark > member.joined_seq { mark } else { Seq::ZERO };
     Change::Receipt(Receipt {
         conversation_id,

@@ -21,7 +21,8 @@ use crate::store::entry::{LogEntry, Reach, staying};
 pub fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
     let conversation = &mut *context.conversation;
     conversation.permit(conversation.relation(mark.user, Authority::Member), Act::Mark)?;
-    let old = conversation.reader(mark.user).ok_or(Refusal::NotFound)?.standing;
+    let reader = *conversation.reader(mark.user).ok_or(Refusal::NotFound)?;
+    let old = reader.standing;
     // Do not reveal a conversation that exists only because of a block.
     if conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
@@ -50,7 +51,10 @@ pub fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decisio
             staying([mark.user])
         }
         Kind::Group { .. } => {
-            let others = conversation.senders_after(news_after).into_iter().filter(|user| *user != mark.user);
+            // The senders of messages that a newcomer may not read get no receipt.
+            let hidden_to = Seq::new(reader.granted_seq().get().saturating_sub(1));
+            let others =
+                conversation.senders_after(news_after.max(hidden_to)).into_iter().filter(|user| *user != mark.user);
             let others = others.filter(|user| conversation.member(*user).is_some());
             staying(std::iter::once(mark.user).chain(others))
         }

@@ -125,6 +125,20 @@ fn a_group_read_receipt_skips_senders_whose_messages_were_already_read() {
 }
 
 #[test]
+fn a_newcomers_receipt_skips_the_senders_of_messages_from_before_the_joining() {
+    let mut lane = Lane::new();
+    lane.made(append(GROUP, ANA, "c", Action::Create { name: "us".into(), users: vec![BEA] }));
+    lane.made(append(GROUP, ANA, "m", message("before")));
+    lane.made(append(GROUP, ANA, "a", Action::Add { users: vec![EVE] }));
+    lane.made(append(GROUP, BEA, "m", message("welcome")));
+    let (delivered, read, cleared) = (Seq::ZERO, Seq::new(4), Seq::ZERO);
+    let mark = Mark { conversation: GROUP, user: EVE, origin: None, delivered, read, cleared };
+    let (_, draft) = lane.commit(vec![Request::Mark(mark)]);
+    let notified = Vec::from_iter(recipients(&draft.entries[&SLOT][0]).into_iter().map(|(user, _)| user));
+    assert_eq!(notified, [BEA, EVE]);
+}
+
+#[test]
 fn a_block_refuses_sends_in_both_directions_and_writes_no_event() {
     let mut lane = Lane::new();
     let (decisions, draft) = lane.commit(vec![block(ANA, BEA, BlockChange::Block)]);
