@@ -40,6 +40,7 @@ mod queue;
 mod receive;
 mod recipients;
 mod recovery;
+mod removals;
 mod rollback;
 mod safety;
 mod schema;
@@ -71,6 +72,7 @@ pub use pickle::PickleKey;
 pub use receive::Received;
 pub use recipients::Recipients;
 pub use recovery::RecoveryDevice;
+pub use removals::Removal;
 pub use safety::{NotTheSame, SafetyNumber, Verification};
 
 #[derive(Debug, thiserror::Error)]

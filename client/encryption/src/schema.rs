@@ -5,7 +5,7 @@ use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior};
 use crate::EncryptionError;
 
 /// The migration at index N upgrades the tables from version N to N + 1. Released migrations never change.
-const MIGRATIONS: [&str; 9] = [
+const MIGRATIONS: [&str; 10] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
@@ -15,13 +15,14 @@ const MIGRATIONS: [&str; 9] = [
     include_str!("../migrations/7.sql"),
     include_str!("../migrations/8.sql"),
     include_str!("../migrations/9.sql"),
+    include_str!("../migrations/10.sql"),
 ];
 
 const VERSION: &str =
     "CREATE TABLE IF NOT EXISTS encryption_version (one INTEGER PRIMARY KEY CHECK (one = 1), version INTEGER NOT NULL)";
 
 /// All tables of this crate, except `encryption_verified_only`.
-const TABLES: [&str; 22] = [
+const TABLES: [&str; 23] = [
     "encryption_account",
     "encryption_users",
     "encryption_devices",
@@ -43,6 +44,7 @@ const TABLES: [&str; 22] = [
     "encryption_additions",
     "encryption_files",
     "encryption_unreadable",
+    "encryption_removals",
     "encryption_version",
 ];
 

@@ -6,7 +6,7 @@ use rusqlite::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{
-    ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, UserId,
+    ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, SignInId, UserId,
 };
 
 /// A ULID in a column: its 16 bytes.
@@ -31,7 +31,7 @@ macro_rules! ids {
     )*};
 }
 
-ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, UserId);
+ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, SignInId, UserId);
 
 /// A counter in a column. The protocol keeps counters below 2^63, so they fit SQLite's integers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

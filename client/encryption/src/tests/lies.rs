@@ -233,6 +233,7 @@ fn a_device_verified_in_an_older_database_stays_verified_after_the_migration() {
     let tables_of_6 =
         "DROP TABLE encryption_unreadable; DROP INDEX encryption_inbound_unused; DROP INDEX encryption_missing_held";
     ana.store.connection().execute_batch(tables_of_6).unwrap();
+    ana.store.connection().execute_batch("DROP TABLE encryption_removals").unwrap();
     for (table, columns) in [
         ("devices", &["is_recovery", "was_never_listed"][..]),
         (

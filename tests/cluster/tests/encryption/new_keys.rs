@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use tertulia_client::DeviceState;
+use tertulia_client::{DeviceRemoval, DeviceState};
 use tertulia_test_support::{DEADLINE, Member, becomes, eventually};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -77,7 +77,21 @@ async fn a_removal_fails_if_its_pause_is_not_confirmed_but_the_keys_are_gone() {
     assert!(carl.client.remove_device(stolen).is_err());
     let devices = carl.client.devices(carl.user()).unwrap();
     assert!(devices.iter().all(|it| it.address.device != stolen || it.state == DeviceState::Gone), "{devices:?}");
-    assert_eq!(carl.client.remove_device(stolen).unwrap(), tertulia_client::DeviceRemoval::RefreshPasses);
+    carl.client.close();
+    let carl = Phone::new(&cluster, "carl", "phone").await;
+    eventually("the connection", async || carl.client.has_backup().ok()).await;
+    assert_eq!(carl.client.remove_device(stolen).unwrap(), DeviceRemoval::RefreshPasses);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn repeating_a_finished_removal_does_not_pause_the_new_backup() {
+    let cluster = cluster().await;
+    let (carl, stolen) = (Phone::new(&cluster, "carl", "phone").await, Phone::new(&cluster, "carl", "laptop").await);
+    carl.client.create_backup().unwrap();
+    let first = carl.client.remove_device(stolen.client.device_id()).unwrap();
+    carl.client.create_backup().unwrap();
+    assert_eq!(carl.client.remove_device(stolen.client.device_id()).unwrap(), first);
+    assert!(!carl.client.is_backup_paused().unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
