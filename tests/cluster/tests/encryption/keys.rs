@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 use tertulia_shard_map::KeyDeviceId;
 use tertulia_test_support::{
     Cluster, Login, Member,
@@ -108,6 +109,24 @@ impl Phone {
                 return found;
             }
         }
+    }
+
+    /// Replaces the backup's header. With `keeps_queue` that closes the recovery device, and without it erases all of them.
+    pub async fn replace_header(&self, old: &str, new: &str, keeps_queue: bool) {
+        let body = json!({ "body": new, "if_header": old, "keeps_queue": keeps_queue });
+        self.ask("PUT", "/v1/keys/backup", Some(body)).await;
+    }
+
+    /// Publishes the user's recovery device for the backup with this header.
+    pub async fn publish_recovery(&self, header: &str) -> Self {
+        let recovery = Self { device: KeyDeviceId::of_recovery(&Sha256::digest(header)).to_string(), ..self.clone() };
+        recovery.put(&[], Some("f")).await;
+        recovery
+    }
+
+    pub async fn closed_recovery_id(&self) -> Value {
+        let query = json!({ "user_ids": [self.login.user] });
+        self.ask("POST", "/v1/keys/query", Some(query)).await["devices"][0]["closed_recovery_id"].take()
     }
 
     pub async fn acknowledge(&self, up_to: u64) {
@@ -346,6 +365,18 @@ async fn a_move_to_another_store_takes_keys_queues_and_backups_along() {
     let cluster = Arc::new(Cluster::builder().long_timeouts().nodes(2).routers(2).stores(2).slots(8).start().await);
     let mut people = People::new(&cluster).await;
     people.round().await;
+    // Carl has an erased recovery device, and a closed one with a key in its queue.
+    cluster.wait_for_level().await;
+    let carl = Phone::new(&cluster, "carl", 1, 1).await;
+    carl.put(&[], Some("f")).await;
+    carl.replace_header("", "first", true).await;
+    carl.publish_recovery("first").await;
+    carl.replace_header("first", "second", false).await;
+    let closed = carl.publish_recovery("second").await;
+    carl.send(&[carl.message(1, &closed)]).await;
+    carl.replace_header("second", "paused", true).await;
+    let closed_id = carl.closed_recovery_id().await;
+    assert!(closed_id.is_string());
     for (from, to) in [("1", "2"), ("2", "1")] {
         let slots = (0..8).map(|slot| slot.to_string()).collect::<Vec<_>>().join(",");
         let (asked, arguments) = (cluster.clone(), [slots, to.to_owned()]);
@@ -363,6 +394,7 @@ async fn a_move_to_another_store_takes_keys_queues_and_backups_along() {
         assert!(moved.status.success(), "from {from} to {to}: {}", String::from_utf8_lossy(&moved.stderr));
         people.round().await;
         people.check().await;
+        assert_eq!((carl.closed_recovery_id().await, closed.waiting().await.len()), (closed_id.clone(), 1));
     }
     cluster.assert_no_errors();
 }

@@ -354,12 +354,10 @@ async fn a_session_ends_if_recovery_was_set_up_and_closed_between_two_messages()
         carl.shows(group, &["before"]).await;
         go_offline(&carl).await;
         // No device signs these changes, so nobody notifies Tara.
-        let recovery = KeyDeviceId::of_recovery(&Sha256::digest("first"));
-        let rest = Rest::new(&cluster, &name, 1, recovery.to_u128()).await;
-        rest.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "first" }))).await;
-        rest.put(&[], Some("f")).await;
-        let pause = json!({ "body": "paused", "if_header": "first", "keeps_queue": true });
-        rest.ask("PUT", "/v1/keys/backup", Some(pause)).await;
+        let rest = Rest::new(&cluster, &name, 1, 1).await;
+        rest.replace_header("", "first", true).await;
+        rest.publish_recovery("first").await;
+        rest.replace_header("first", "paused", true).await;
         tara.client.send(group, "after").unwrap();
         assert!(has_new_session(&rest, group).await, "the recovery of {whose}, with {others} other members");
     }
@@ -370,30 +368,19 @@ async fn the_id_of_closed_recovery_devices_never_returns_to_an_earlier_value() {
     let cluster = cluster().await;
     let carl = Rest::new(&cluster, "carl", 1, 1).await;
     carl.put(&[], Some("f")).await;
-    let query = json!({ "user_ids": [carl.login.user] });
-    let listed = async || {
-        carl.ask("POST", "/v1/keys/query", Some(query.clone())).await["devices"][0]["closed_recovery_id"].take()
-    };
-    let (mut seen, mut closed) = (vec![listed().await], Vec::new());
-    // Without `keeps_queue`, as from an old client, the server erases all recovery devices.
+    let (mut seen, mut closed) = (vec![carl.closed_recovery_id().await], Vec::new());
     for (number, header, keeps_queue) in [(1, "first", true), (2, "second", true), (3, "third", false)] {
-        let replace = async |old: &str, new: &str, keeps_queue: bool| {
-            let body = json!({ "body": new, "if_header": old, "keeps_queue": keeps_queue });
-            carl.ask("PUT", "/v1/keys/backup", Some(body)).await;
-        };
-        replace(if closed.is_empty() { "" } else { "paused" }, header, true).await;
-        let recovery =
-            Rest::new(&cluster, "carl", 1, KeyDeviceId::of_recovery(&Sha256::digest(header)).to_u128()).await;
-        recovery.put(&[], Some("f")).await;
+        carl.replace_header(if closed.is_empty() { "" } else { "paused" }, header, true).await;
+        let recovery = carl.publish_recovery(header).await;
         carl.send(&[carl.message(number, &recovery)]).await;
         assert_eq!(recovery.waiting().await.len(), 1);
-        replace(header, "paused", keeps_queue).await;
+        carl.replace_header(header, "paused", keeps_queue).await;
         closed.push(recovery);
-        let now = listed().await;
+        let now = carl.closed_recovery_id().await;
         assert!(!seen.contains(&now), "after {header}: {now} is among {seen:?}");
         if let [older, _] = &closed[..] {
             older.acknowledge(1).await;
-            assert_eq!(listed().await, now, "after a late acknowledgement");
+            assert_eq!(carl.closed_recovery_id().await, now, "after a late acknowledgement");
         }
         seen.push(now);
     }

@@ -8,8 +8,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, KeyDeviceId, Level, Seq, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Level, Seq, UserId};
 use tertulia_test_support::{
     Builder, Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message,
     device::Held, eventually, eventually_within, within,
@@ -357,8 +356,7 @@ async fn an_old_router_lists_the_devices_of_a_user_who_has_replaced_a_backup(rel
     let carl = KeysApi::new(&cluster, "carl", 1, 1).await;
     carl.put(&[], Some("f")).await;
     carl.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "first" }))).await;
-    let recovery = KeyDeviceId::of_recovery(&Sha256::digest("first"));
-    KeysApi::new(&cluster, "carl", 1, recovery.to_u128()).await.put(&[], Some("f")).await;
+    carl.publish_recovery("first").await;
     carl.ask("PUT", "/v1/keys/backup", Some(json!({ "body": "second" }))).await;
     restart(&cluster, Member::Node(1), As::Today).await;
     let listed = carl.ask("POST", "/v1/keys/query", Some(json!({ "user_ids": [carl.login.user] }))).await;
