@@ -18,7 +18,8 @@ async fn read_late(ana: &Phone, omar: &Phone, is_shown: bool) -> (ConversationId
     for number in 0..RECEIPT_EVENTS {
         ana.client.rename_group(group, &number.to_string()).unwrap();
     }
-    ana.has_sent_all(group).await;
+    let newest = async || ana.client.conversation(group).unwrap().map(|it| it.last_seq.get());
+    becomes("the last name", Some(seq.get() + RECEIPT_EVENTS as u64), newest).await;
     omar.client.set_stage(Stage::Foreground);
     omar.client.show(group);
     let has_message = async || omar.client.messages(group, None, 100).unwrap().iter().any(|it| it.seq == Some(seq));
