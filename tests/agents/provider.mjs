@@ -55,11 +55,11 @@ function replyTo(messages) {
 
 export async function startProvider() {
   /**
-   * A record for each conversation, with its `prompts`, `refusals` and tool `runs`. A test sets `beforeReply` or
-   * `beforeResult` to delay a reply or a tool's result.
+   * A record for each conversation, with its `prompts`, `refusals`, tool `calls` and `runs`. A test sets `beforeReply`
+   * or `beforeResult` to delay a reply or a tool's result.
    */
   const records = new Map();
-  const of = (id) => records.get(id) ?? records.set(id, { prompts: [], refusals: [], runs: [] }).get(id);
+  const of = (id) => records.get(id) ?? records.set(id, { prompts: [], refusals: [], calls: [], runs: [] }).get(id);
 
   async function complete({ model, messages }, response, isOpenRouter) {
     const [record, complaint] = [of(model), complaintAbout(messages)];
@@ -90,6 +90,7 @@ export async function startProvider() {
     await record.beforeReply?.();
     const { text, call, finish = "stop" } = replyTo(messages);
     for (const content of text?.split(/(?= )/) ?? []) await sleep(5, send({ content }));
+    if (call) record.calls.push({ name: call.name, ...JSON.parse(call.arguments), atMs: Date.now() });
     if (call) send({ tool_calls: [{ index: 0, id: "call_0", type: "function", function: call }] });
     send({}, call ? "tool_calls" : finish);
     response.end("data: [DONE]\n\n");
@@ -97,7 +98,8 @@ export async function startProvider() {
 
   async function runTool({ conversation, ...run }, response) {
     const record = of(conversation);
-    record.runs.push({ ...run, atMs: Date.now() });
+    const call = record.calls.findLast((it) => it.name === run.name && it.flight === run.flight);
+    record.runs.push({ ...run, calledAtMs: call?.atMs, atMs: Date.now() });
     await record.beforeResult?.();
     const offers = run.name === "search" ? `${CANARIES.fare} ${"offer ".repeat(record.offers ?? 1)}` : undefined;
     response.end(JSON.stringify({ status: `${run.name} of ${run.flight} done`, offers }));

@@ -134,8 +134,9 @@ function check(log, { record, frames }) {
   for (const [index, { name, flight, key, atMs }] of record.runs.entries()) {
     const before = record.runs.slice(0, index);
     const earlier = before.findLast((it) => it.key === key);
+    // The period begins with the model's call, because the tool's request can arrive after the stop was stored.
     assert.ok(
-      !earlier || hasCrashed || (name === "search" && wasStoppedBetween(earlier.atMs, atMs)),
+      !earlier || hasCrashed || (name === "search" && wasStoppedBetween(earlier.calledAtMs, atMs)),
       `${name} ${flight} ran twice under one key\n${story}`,
     );
     const granted = approvals.filter((it) => flightOf(it) === flight && it.created_at_ms <= atMs).length;
