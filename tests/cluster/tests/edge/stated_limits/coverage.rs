@@ -18,7 +18,7 @@ const TIME: Untried = Because("a setting of the rate limits, and no limit");
 const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 30] = [
+const UNTRIED: [(&str, Untried); 31] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
@@ -38,6 +38,7 @@ const UNTRIED: [(&str, Untried); 30] = [
     ("BACKUP_PAGE_DEFAULT", DEFAULT),
     ("SEARCH_PAGE_DEFAULT", DEFAULT),
     ("THREADS_EVENTS_MAX", WINDOW),
+    ("RECEIPT_EVENTS", WINDOW),
     ("POLL_OPTIONS_MAX", Because("a text with more options is no poll: nothing is refused")),
     ("UNREADABLE_MAX", Because("old ranges give way: nothing is refused")),
     ("UNREADABLE_OF_PAIR_MAX", Because("old ranges give way: nothing is refused")),
