@@ -250,6 +250,9 @@ async function checkNotices(world, message, devices) {
       assert.ok(!(await world.shown(device, message)).text, `${device.name} got the key of ${message.text}`);
     }
     if (!own.every(isCurrent)) continue;
+    // Once another member has read the message, a request for its key shows nothing, and only a report does. Opening the
+    // chat sends none here: the devices' clocks have jumped ahead, so the message seems newer than the device.
+    if (!message.conversation.peer) for (const device of own) await device.app.markAsRead(message.conversation.id);
     await eventually(`${user.name} to be shown at ${message.text}`, async () => (await named()).includes(user.id));
   }
 }

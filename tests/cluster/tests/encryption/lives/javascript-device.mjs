@@ -65,6 +65,7 @@ export class JavaScriptDevice {
     await this.#client.send(peer ? this.#client.direct(peer) : this.#client.conversation(id), text);
   }
 
+  markAsRead = (id) => this.#client.reading.markAll(this.#client.conversation(id));
   setBlocked = (user, isBlocked) => this.#client.setBlocked(user, isBlocked);
   createBackup = () => this.#encryption.createBackup();
   restore = (key) => this.#encryption.restoreBackup(key);

@@ -81,6 +81,7 @@ export class RustDevice {
 
   close = () => this.call("close");
   events = (id) => this.call("events", id);
+  markAsRead = (id) => this.call("mark_as_read", id);
   send = ({ id, peer }, text) => (peer ? this.call("send_to", peer, text) : this.call("send", id, text));
   setBlocked = (user, isBlocked) => this.call(isBlocked ? "block" : "unblock", user);
   createBackup = () => this.call("create_backup");

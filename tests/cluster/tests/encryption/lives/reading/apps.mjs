@@ -110,7 +110,6 @@ class NativeApp extends RustDevice {
   }
 
   loadOlder = (id) => this.call("load_older", id);
-  markAsRead = (id) => this.call("mark_as_read", id);
 }
 
 /** `kind` is `rust`, `javascript`, or `keyless`: a browser without encryption. */
