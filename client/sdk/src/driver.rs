@@ -7,6 +7,7 @@
 
 mod connection;
 mod late_readers;
+mod notices;
 mod push;
 mod reading;
 mod requests;
@@ -26,7 +27,7 @@ use std::{
 use futures_util::FutureExt as _;
 use rustls::ClientConfig;
 use tertulia_client_engine::{
-    Change, Connection, Effect, Engine, Input, Loaded, Moment, Notice, Reachability, RequestFailure, Settings, Ticket,
+    Change, Connection, Effect, Engine, Input, Loaded, Moment, Reachability, RequestFailure, Settings, Ticket,
 };
 use tertulia_client_store::{Store, StoreError, Touched};
 use tertulia_wire::client::{ClientInfo, Command, Reply};
@@ -422,72 +423,6 @@ impl Driver {
             Effect::Notify(notice) => self.notify(notice),
             Effect::Commit(_) | Effect::Send(..) => {}
         }
-    }
-
-    fn notify(&mut self, notice: Notice) {
-        let event = match notice {
-            Notice::Connection(connection) => {
-                let was_online = std::mem::replace(&mut self.connection, connection) == Connection::Online;
-                self.reading.connection_changed();
-                self.late_readers = LateReaders::of(self.app_state.shown());
-                if was_online || connection == Connection::Online {
-                    self.keep_clock(self.engine.welcomed_at_ms().filter(|_| !was_online));
-                }
-                if connection == Connection::Online {
-                    self.setup.problem.set(None);
-                    self.setup.live.state().permissions = self.engine.permissions();
-                    self.encrypter.online(&self.router, self.engine.token().unwrap_or_default(), self.engine.level());
-                } else {
-                    self.encrypter.offline();
-                    self.uploads.offline();
-                    self.registrar = push::Registrar::default();
-                }
-                if let Some(ban) = self.engine.ban() {
-                    self.setup.problem.set(Some(ban.to_owned()));
-                }
-                ClientEvent::Connection(connection)
-            }
-            Notice::Typing(it) => ClientEvent::Typing {
-                conversation: it.conversation_id,
-                user: it.user_id,
-                is_typing: it.typing,
-                expires_ms: it.expires_in_ms,
-            },
-            Notice::Signal(signal) => return self.setup.live.signal(signal),
-            Notice::Streams(conversation) => {
-                self.setup.live.set_streams(conversation, self.engine.streams(conversation));
-                ClientEvent::Conversation(conversation)
-            }
-            Notice::Presence(presence) => ClientEvent::Presence(presence),
-            Notice::Answered { ticket: reading::TICKET, answer } => return self.report_answered(answer),
-            Notice::Answered { ticket: late_readers::TICKET, answer } => return self.members_answered(answer),
-            Notice::Answered { ticket, answer } if Encrypter::owns_ticket(ticket) => {
-                return self.encrypter.answered(ticket, answer);
-            }
-            Notice::Answered { ticket, answer } => {
-                if let Some(waiting) = self.in_flight.remove(&ticket) {
-                    let _ = waiting.send(answer);
-                }
-                return;
-            }
-            Notice::OwnProfile(profile) => ClientEvent::OwnProfile(profile),
-            Notice::Block(block) => {
-                self.encrypter.blocks_changed();
-                ClientEvent::Block(block)
-            }
-            Notice::Flushed { settled } => {
-                self.app_state.flushed();
-                ClientEvent::Flushed { settled }
-            }
-            Notice::TokenRenewed => return self.encrypter.set_token(self.engine.token().unwrap_or_default()),
-            // A resync means that server pushes were lost. One of them may have announced new encryption keys.
-            Notice::Resync => {
-                self.encrypter.blocks_changed();
-                return self.encrypter.keys_waiting();
-            }
-            Notice::KeysWaiting => return self.encrypter.keys_waiting(),
-        };
-        self.announcer.notify(event);
     }
 }
 
