@@ -22,6 +22,11 @@ impl CommandContext<'_, '_> {
         self.encryption_policy() == EncryptionPolicy::Required
     }
 
+    /// Whether the members' devices must encrypt, or are asked to.
+    pub fn is_encrypted(&self) -> bool {
+        self.requires_encryption() || self.conversation.settings.get().is_some_and(|it| it.encryption_on)
+    }
+
     /// The app has no keys, so it may write plain text, but only in its own name.
     pub fn allow_plain_text(&self, author: UserId) -> Result<(), Refusal> {
         if author != APP && self.requires_encryption() { Err(Refusal::not_encrypted()) } else { Ok(()) }

@@ -43,6 +43,9 @@ pub fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decisio
     if new == old && !has_cleared {
         return Ok(Decision::Known(answer));
     }
+    // The senders of messages that a newcomer cannot read get no receipt. No keys are shared for the past.
+    let first_readable = if context.is_encrypted() { reader.joined_seq } else { reader.granted_seq() };
+    let hidden_to = Seq::new(first_readable.get().saturating_sub(1));
     let conversation = &mut *context.conversation;
     let news_after = if new.read_seq > old.read_seq { old.read_seq } else { old.delivered_seq };
     let recipients = match &conversation.kind {
@@ -51,8 +54,6 @@ pub fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decisio
             staying([mark.user])
         }
         Kind::Group { .. } => {
-            // The senders of messages that a newcomer may not read get no receipt.
-            let hidden_to = Seq::new(reader.granted_seq().get().saturating_sub(1));
             let others =
                 conversation.senders_after(news_after.max(hidden_to)).into_iter().filter(|user| *user != mark.user);
             let others = others.filter(|user| conversation.member(*user).is_some());

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_wire::{Encrypted, MessageBody, Open, client::EncryptionPolicy, encode_message};
+use tertulia_wire::{Encrypted, MessageBody, Open, client::EncryptionPolicy, cluster::Mark, encode_message};
 
 use super::*;
 use crate::log::append::APP;
@@ -90,4 +90,23 @@ fn under_required_encryption_the_back_end_may_edit_in_plain_text_only_as_itself(
     lane.knows_message(GROUP, message, APP, APP, 2);
     assert!(!is_taken(lane, by_app(ANA, Action::Edit { message, body: plain() })));
     assert!(is_taken(lane, by_app(APP, Action::Edit { message, body: plain() })));
+}
+
+#[test]
+fn a_newcomers_receipt_covers_the_shared_history_only_if_it_is_not_encrypted() {
+    for (settings, body, expected) in [
+        (json!({ "history": "all" }), plain(), &[ANA, EVE][..]),
+        (json!({ "history": "all", "encryption_on": true }), sealed(), &[EVE]),
+        (json!({ "history": "all", "encrypted": true }), sealed(), &[EVE]),
+    ] {
+        let mut lane = group(EncryptionPolicy::Unset);
+        assert!(sets(&mut lane, APP, settings.clone()));
+        lane.made(append(GROUP, ANA, "m", Action::Message { body }));
+        lane.made(append(GROUP, ANA, "a", Action::Add { users: vec![EVE] }));
+        let (delivered, read, cleared) = (Seq::ZERO, Seq::new(4), Seq::ZERO);
+        let mark = Mark { conversation: GROUP, user: EVE, origin: None, delivered, read, cleared };
+        let (_, draft) = lane.commit(vec![Request::Mark(mark)]);
+        let notified = Vec::from_iter(recipients(&draft.entries[&SLOT][0]).into_iter().map(|(user, _)| user));
+        assert_eq!(notified, expected, "{settings}");
+    }
 }
