@@ -56,6 +56,17 @@ test("receipts of others only grow, and a read message was delivered", () => {
   );
 });
 
+test("a member's mark in the list counts only for messages since that member joined", () => {
+  const it = conversation();
+  it.applyRow(row({ kind: "group", last_seq: 6 }));
+  const member = (id, joined, read) => ({ user_id: id, joined_seq: joined, delivered_seq: read, read_seq: read });
+  const ticks = () => [2, 4, 6].map((seq) => it.progress(seq));
+  it.setMembers([member(ANA, 1, 0), member(BRUNO, 3, 5)], false, 6);
+  assert.deepEqual(ticks(), ["sent", "read", "sent"]);
+  it.applyMarks([member(ANA, 1, 2), member(BRUNO, 3, 6)]);
+  assert.deepEqual(ticks(), ["read", "read", "read"]);
+});
+
 test("ticks follow the watermarks", () => {
   const others = { deliveredSeq: 5, readSeq: 3 };
   assert.deepEqual(

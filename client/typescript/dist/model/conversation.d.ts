@@ -168,7 +168,7 @@ export class Conversation {
     applyEvent(event: Event): void;
     /** A `dm:receipt`. */
     applyReceipt(receipt: import("../protocol.js").Receipt): void;
-    /** The marks in a list of members. A newcomer's begin at their joining, which says nothing about earlier messages. */
+    /** The marks in a list of members. `others` covers every message, so it leaves out members who joined after this user. */
     applyMarks(members: Member[]): void;
     readUpTo(event: Pick<Event, "seq" | "message_no">): void;
     /**

@@ -11,8 +11,8 @@ export function progressOf(seq: number, { deliveredSeq, readSeq }: {
 }): "sent" | "delivered" | "read";
 /**
  * Ids of the other members who have read an event, as far as members are known.
- * @param {import("../protocol.js").Event} event
+ * @param {Pick<import("../protocol.js").Event, "seq" | "sender_id">} event
  * @param {Map<string, import("../protocol.js").Member>} members
  * @param {string} me
  */
-export function readersOf(event: import("../protocol.js").Event, members: Map<string, import("../protocol.js").Member>, me: string): string[];
+export function readersOf(event: Pick<import("../protocol.js").Event, "seq" | "sender_id">, members: Map<string, import("../protocol.js").Member>, me: string): string[];

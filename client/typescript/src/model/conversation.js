@@ -6,7 +6,7 @@
 import { defaultKept, defaultSettings, joinDrafts, keptAfter } from "./fields.js";
 import { APP_ID, directConversationId, isDirectId } from "./ids.js";
 import { Log } from "./log.js";
-import { progressOf } from "./progress.js";
+import { progressOf, readersOf } from "./progress.js";
 import { hasContent, withoutContent } from "./revise.js";
 import { applyPreview, isCounted, unreadCounts } from "./summary.js";
 
@@ -285,7 +285,9 @@ export class Conversation {
 
   /** How far one's own message of this `seq` has come. */
   progress(/** @type {number} */ seq) {
-    return progressOf(seq, this.others);
+    const progress = progressOf(seq, this.others);
+    if (progress === "read" || this.kind !== "group" || !this.members) return progress;
+    return readersOf({ seq, sender_id: this.#me }, this.members, this.#me).length > 0 ? "read" : progress;
   }
 
   /** The other side is known to be this user. */
@@ -445,16 +447,20 @@ export class Conversation {
       if (hasMoved) this.isCountStale = this.unread > 0 && !this.#firstUnread;
       return;
     }
-    this.#applyMark(receipt);
+    this.#raiseOthers(receipt.delivered_seq, receipt.read_seq);
+    this.#raiseMember(receipt);
   }
 
-  /** The marks in a list of members. A newcomer's begin at their joining, which says nothing about earlier messages. */
+  /** The marks in a list of members. `others` covers every message, so it leaves out members who joined after this user. */
   applyMarks(/** @type {Member[]} */ members) {
-    for (const it of members) if (it.user_id !== this.#me && it.read_seq > it.joined_seq) this.#applyMark(it);
+    for (const it of members) {
+      if (it.user_id === this.#me || it.read_seq <= it.joined_seq) continue;
+      if (it.joined_seq <= this.joinedSeq) this.#raiseOthers(it.delivered_seq, it.read_seq);
+      this.#raiseMember(it);
+    }
   }
 
-  #applyMark(/** @type {Pick<Member, "user_id" | "delivered_seq" | "read_seq">} */ { user_id, delivered_seq, read_seq }) {
-    this.#raiseOthers(delivered_seq, read_seq);
+  #raiseMember(/** @type {Pick<Member, "user_id" | "delivered_seq" | "read_seq">} */ { user_id, delivered_seq, read_seq }) {
     const member = this.members?.get(user_id);
     if (!member) return;
     member.delivered_seq = Math.max(member.delivered_seq, delivered_seq);

@@ -14,7 +14,7 @@ export function progressOf(seq, { deliveredSeq, readSeq }) {
 
 /**
  * Ids of the other members who have read an event, as far as members are known.
- * @param {import("../protocol.js").Event} event
+ * @param {Pick<import("../protocol.js").Event, "seq" | "sender_id">} event
  * @param {Map<string, import("../protocol.js").Member>} members
  * @param {string} me
  */
