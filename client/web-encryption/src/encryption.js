@@ -15,7 +15,7 @@ import { refused } from "./errors.js";
 import { adderOf } from "./rules/additions.js";
 import { confirmSecret, notInBackup, unconfirmedSecret } from "./rules/backup.js";
 import { inboundAt, inboundKey } from "./rules/inbound.js";
-import { acceptRecovery } from "./rules/recovery.js";
+import { acceptRecovery, notRestorable } from "./rules/recovery.js";
 import { isVerifiedDevice } from "./rules/trust.js";
 import { Vault } from "./storage/vault.js";
 
@@ -384,11 +384,11 @@ export class PortableEncryption {
 
   /**
    * Uploads what the backup lacks now, as before a sign-out. Resolves with the number of sessions that it still lacks. If this
-   * device uses no backup, those are all that it has.
+   * device uses no backup, or a paused one whose recovery key was never confirmed, those are all that it has.
    */
   async finishBackup() {
     await this.#parts.finishBackup();
-    return this.#vault.transact(async (tx) => (await notInBackup(tx)) ?? (await tx.keys("inbound/")).length);
+    return this.#vault.transact(async (tx) => (await notRestorable(tx)) ?? (await tx.keys("inbound/")).length);
   }
 
   /** The number of sessions that are not backed up yet, or `null` if this device uses no backup. */

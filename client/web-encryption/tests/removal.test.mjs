@@ -416,6 +416,20 @@ test("an unconfirmed key is not shown while its backup is paused, and is erased 
   await eventually("the erasure", async () => (await back.encryption.unconfirmedRecoveryKey()) === null);
 });
 
+test("no key counts as backed up while the backup is paused and its recovery key is unconfirmed", async (t) => {
+  const stage = await open(t);
+  for (const [user, isConfirmed] of Object.entries({ bea: false, carl: true })) {
+    const [ana, phone, stolen] = [await stage.app("ana"), await stage.app(user), await stage.app(user)];
+    await reads(phone, await ana.say(phone, "before"), "before");
+    const key = await phone.encryption.createRecoveryKey();
+    await remove(phone, stolen.id);
+    if (isConfirmed) await phone.encryption.confirmRecoveryKey(key);
+    assert.equal(await phone.encryption.finishBackup(), isConfirmed ? 0 : 1);
+    const { isBackupUnfinished = false } = await phone.client.signOutAndWipe({ timeoutMs: 60_000 });
+    assert.equal(isBackupUnfinished, !isConfirmed);
+  }
+});
+
 test("`devices.forget` alone leaves the backup running, as released programs expect", async (t) => {
   const { stage, ana, phone, laptop, key } = await withStolenLaptop(t);
   await phone.devices.forget(laptop.id);

@@ -7,7 +7,7 @@ import { noteOwnAddition } from "../rules/additions.js";
 import { notInBackup } from "../rules/backup.js";
 import { PAYLOAD_BYTES, PAYLOAD_DEPTH, detailsOf, isPayload, payloadAfterEdit, withMedia } from "../rules/details.js";
 import { createdAtMs } from "../rules/records.js";
-import { retireBackup } from "../rules/recovery.js";
+import { notRestorable, retireBackup } from "../rules/recovery.js";
 import { afterServerRestore } from "../rules/server-restore.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
@@ -311,14 +311,14 @@ export class Parts {
     return this.shared.vault.me.device;
   }
 
-  /** Uploads what the backup lacks. Resolves with the number of sessions that it still lacks. */
+  /** Uploads what the backup lacks. Resolves with the number of sessions that still cannot be restored. */
   async finishBackup({ isSigningOut = false } = {}) {
     const { notices, vault } = this.shared;
     if (notices.isRemoved) return 0;
     this.#isSigningOut ||= isSigningOut;
     await this.recovery.started;
     if (await vault.transact(notInBackup)) await this.#backups.fill().catch((error) => notices.failed(error));
-    return (await vault.transact(notInBackup)) ?? 0;
+    return (await vault.transact(notRestorable)) ?? 0;
   }
 
   /** Fetches the keys that other devices have sent, because those of a removed device are refused afterwards. */

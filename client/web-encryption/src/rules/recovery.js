@@ -4,7 +4,7 @@
 // other devices.
 
 import { closedRecoveryOf, readHeader, recoveryDeviceId, recoveryKeys } from "../crypto/recovery.js";
-import { entryKeyInUse, offerAll, useBackup } from "./backup.js";
+import { entryKeyInUse, notInBackup, offerAll, useBackup } from "./backup.js";
 import { backupOf } from "./inbound.js";
 import { contactOf, isWithin } from "./records.js";
 import { approvedBy, isRemoved, signStatement } from "./statements.js";
@@ -51,6 +51,15 @@ export async function isRecoveryRemoved(/** @type {Transaction} */ tx) {
   const [key, backup] = [await ownRecoveryKey(tx), await backupOf(tx)];
   if (key === undefined || !backup) return false;
   return isRemoved(await contactOf(tx, tx.me.user), key) || isPauseSigned(tx, backup.id);
+}
+
+/**
+ * The number of sessions that cannot be restored from the backup, or `null` if none is in use. Those are all if it is paused
+ * and its key is unconfirmed, because that key is not shown again.
+ */
+export async function notRestorable(/** @type {Transaction} */ tx) {
+  const isClosed = (await backupOf(tx))?.unconfirmed && (await isRecoveryRemoved(tx));
+  return isClosed ? (await tx.keys("inbound/")).length : notInBackup(tx);
 }
 
 /** Whether a device has signed the pause of the backup with this id. */
