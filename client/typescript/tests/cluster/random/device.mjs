@@ -23,6 +23,7 @@ export class Device {
 
   constructor(name, account, { sqlite = false, previews = true } = {}) {
     this.name = name;
+    this.hasPreviews = previews;
     this.#database = sqlite ? new Database(":memory:") : null;
     const device = this;
     class Cuttable extends WebSocket {

@@ -103,12 +103,19 @@ function chatOf(device, firstSeq = 0) {
     }));
 }
 
-/** The device's conversation list, without the conversations in `except`. */
-function listOf(device, { except = [], hasNames = false } = {}) {
+/** The conversations in which the device cannot know how many unread messages were deleted. */
+function withUnknownDeletions({ client, hasPreviews }) {
+  const holdsUnread = ({ log, readSeq, unread }) => unread === 0 || (log.last && log.firstSeq <= readSeq + 1);
+  return hasPreviews ? [] : client.list().flatMap((it) => (holdsUnread(it) ? [] : [it.id]));
+}
+
+/** The device's conversation list, without the conversations in `except`. Those in `withDeleted` count deleted messages too. */
+function listOf(device, { except = [], withDeleted = [], hasNames = false } = {}) {
   return device.list
     .filter(({ id }) => !except.includes(id))
     .map(({ id, isGroup, title, preview, unread, isPinned, isArchived, isMuted }) => ({
-      ...{ id, unread, isPinned, isArchived, isMuted },
+      ...{ id, isPinned, isArchived, isMuted },
+      unread: withDeleted.includes(id) ? device.client.conversation(id).unread : unread,
       title: (isGroup || hasNames) && title,
       preview: contentOf(preview),
     }));
@@ -173,8 +180,12 @@ async function checkRest(world, devices, peer, fresh) {
       for (const it of devices) assert.deepEqual(read(it, it), read(fresh, it), `${what} of the ${it.name}`);
     });
   const failing = (device) => device.list.filter((row) => row.preview?.state === "failed").map((row) => row.id);
-  await same("the list", (it, device) => listOf(it, { except: failing(device) }));
-  await same("the badge", (it) => it.client.badge);
+  await same("the list", (it, device) =>
+    listOf(it, { except: failing(device), withDeleted: withUnknownDeletions(device) }),
+  );
+  await same("the badge", ({ client }, device) =>
+    withUnknownDeletions(device).length > 0 ? client.unreadTotal : client.badge,
+  );
 
   for (const id of world.ids) {
     for (const it of [...devices, fresh]) it.open(id);
@@ -183,6 +194,7 @@ async function checkRest(world, devices, peer, fresh) {
     await same("the first screen", (it, device) => chatOf(it, device.conversation.log.firstSeq));
     for (const it of devices) await loadAll(it);
     await same("the chat", (it) => chatOf(it));
+    await same("the unread count", (it) => it.conversation.unreadVisible);
     for (const { conversation, chat, list, name } of devices) {
       const [{ text }, shared] = [chat.composer.getSnapshot(), fresh.conversation.kept.draft];
       assert.ok(conversation.localDraft ? text.includes(shared) : text === shared, `the draft of the ${name}`);
@@ -199,7 +211,9 @@ async function checkRest(world, devices, peer, fresh) {
     it.setOffline(false);
   }
   await eventually(() => assert.ok(fresh.list.every((row) => row.preview?.text === "the end" && row.title)));
-  await same("the last list", (it) => listOf(it, { hasNames: true }));
+  await same("the last list", (it, device) =>
+    listOf(it, { withDeleted: withUnknownDeletions(device), hasNames: true }),
+  );
   await same("the user's name", (it) => it.client.user.name);
 }
 
