@@ -10,9 +10,15 @@ export function progressOf(seq: number, { deliveredSeq, readSeq }: {
     readSeq: number;
 }): "sent" | "delivered" | "read";
 /**
+ * Whether a member has read the event of this `seq`. A newcomer's mark does not cover events from before they joined.
+ * @param {import("../protocol.js").Member} member
+ * @param {number} seq
+ */
+export function hasRead(member: import("../protocol.js").Member, seq: number): boolean;
+/**
  * Ids of the other members who have read an event, as far as members are known.
- * @param {Pick<import("../protocol.js").Event, "seq" | "sender_id">} event
+ * @param {import("../protocol.js").Event} event
  * @param {Map<string, import("../protocol.js").Member>} members
  * @param {string} me
  */
-export function readersOf(event: Pick<import("../protocol.js").Event, "seq" | "sender_id">, members: Map<string, import("../protocol.js").Member>, me: string): string[];
+export function readersOf(event: import("../protocol.js").Event, members: Map<string, import("../protocol.js").Member>, me: string): string[];

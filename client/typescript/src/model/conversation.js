@@ -6,7 +6,7 @@
 import { defaultKept, defaultSettings, joinDrafts, keptAfter } from "./fields.js";
 import { APP_ID, directConversationId, isDirectId } from "./ids.js";
 import { Log } from "./log.js";
-import { progressOf, readersOf } from "./progress.js";
+import { hasRead, progressOf } from "./progress.js";
 import { hasContent, withoutContent } from "./revise.js";
 import { applyPreview, isCounted, unreadCounts } from "./summary.js";
 
@@ -287,7 +287,7 @@ export class Conversation {
   progress(/** @type {number} */ seq) {
     const progress = progressOf(seq, this.others);
     if (progress === "read" || this.kind !== "group" || !this.members) return progress;
-    return readersOf({ seq, sender_id: this.#me }, this.members, this.#me).length > 0 ? "read" : progress;
+    return [...this.members.values()].some((it) => it.user_id !== this.#me && hasRead(it, seq)) ? "read" : progress;
   }
 
   /** The other side is known to be this user. */

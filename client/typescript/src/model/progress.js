@@ -13,14 +13,21 @@ export function progressOf(seq, { deliveredSeq, readSeq }) {
 }
 
 /**
+ * Whether a member has read the event of this `seq`. A newcomer's mark does not cover events from before they joined.
+ * @param {import("../protocol.js").Member} member
+ * @param {number} seq
+ */
+export function hasRead(member, seq) {
+  return member.joined_seq <= seq && member.read_seq >= seq;
+}
+
+/**
  * Ids of the other members who have read an event, as far as members are known.
- * @param {Pick<import("../protocol.js").Event, "seq" | "sender_id">} event
+ * @param {import("../protocol.js").Event} event
  * @param {Map<string, import("../protocol.js").Member>} members
  * @param {string} me
  */
 export function readersOf(event, members, me) {
   const others = [...members.values()].filter(({ user_id: id }) => id !== me && id !== event.sender_id);
-  return others
-    .filter((member) => member.joined_seq <= event.seq && member.read_seq >= event.seq)
-    .map((it) => it.user_id);
+  return others.filter((it) => hasRead(it, event.seq)).map((it) => it.user_id);
 }
