@@ -33,6 +33,7 @@ jobs:
         with: {init-shell: none, generate-run-shell: false}
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: scripts/lint
+      - run: scripts/check-compatibility typescript
 
   # As in the release's build, which has no micromamba and so gets llvm-profdata from rustup. A fault must show before the tag.
   pgo-tools:
