@@ -168,20 +168,8 @@ install_node_tools() {
     done
 }
 
-build_sqlite() {
-    want c++ build-essential
-    want python3 python3
-    [[ -e $(node -p 'path.resolve(process.execPath, "../../include/node/node.h")') ]] || WANTED+=(libnode-dev)
-    install_wanted
-    (cd "$1" && npm ci --silent --ignore-scripts && npm run build >node_modules/build.log 2>&1) ||
-        die "better-sqlite3 could not be built: see $1/node_modules/build.log"
-}
-
-# Compiles better-sqlite3 against the installed Node's headers, once for the tests of all JavaScript packages.
-install_sqlite() {
-    local package=$ROOT/tests/sqlite
-    made_of "$package/node_modules" "$(node --version) $(sha256sum <"$package/package-lock.json")" build_sqlite "$package"
-}
+# Installs better-sqlite3, once for the tests of all JavaScript packages.
+install_sqlite() { install_node_tools tests/sqlite; }
 
 # python_tools REQUIREMENTS FOLDER: installs Python tools into the folder.
 python_tools() {
