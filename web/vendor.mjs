@@ -2,7 +2,6 @@
 // So building the router needs no npm, and the client has no dependencies.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 
 import { buildSync } from "esbuild";
 
@@ -83,7 +82,7 @@ export const vendored = () => ({
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),
 });
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   for (const [name, text] of Object.entries(vendored()))
     writeFileSync(new URL(`elements/${name}`, import.meta.url), text);
 }

@@ -1,14 +1,12 @@
 // Checks the dashboards against Grafana's schema. The package has only TypeScript types, so each dashboard is compiled as a literal.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 
-import ts from "typescript";
-
-const HERE = fileURLToPath(new URL(".", import.meta.url));
+const HERE = import.meta.dirname;
 const FOLDER = join(HERE, "../../deploy/grafana/dashboards");
 const PLUGINS = "@grafana/schema/dist/esm/raw/composable";
 const TYPES = `
@@ -36,33 +34,20 @@ function* parts(dashboard) {
   }
 }
 
-const options = {
-  strict: true,
-  noEmit: true,
-  skipLibCheck: true,
-  types: [],
-  lib: ["lib.es2022.d.ts"],
-  module: ts.ModuleKind.ESNext,
-  moduleResolution: ts.ModuleResolutionKind.Bundler,
-};
-const libraries = new Map();
+const OPTIONS = "--strict --noEmit --skipLibCheck --lib es2022 --module esnext --moduleResolution bundler".split(" ");
 
 /** The compiler's errors, one per line. */
 function errors(dashboard) {
-  const name = join(HERE, "dashboard.ts");
+  // Here the compiler finds Grafana's package, and git ignores the file.
+  using folder = mkdtempDisposableSync(join(HERE, "node_modules/.dashboard-"));
+  const file = join(folder.path, "dashboard.ts");
   const declarations = [...parts(dashboard)].map(
     ([type, value], at) => `const part${at}: Json<${type}> = ${JSON.stringify(value)};`,
   );
-  const source = ts.createSourceFile(name, TYPES + declarations.join("\n"), ts.ScriptTarget.Latest);
-  const host = ts.createCompilerHost(options);
-  const { getSourceFile } = host;
-  host.getSourceFile = (file, ...rest) => {
-    if (file === name) return source;
-    if (!libraries.has(file)) libraries.set(file, getSourceFile(file, ...rest));
-    return libraries.get(file);
-  };
-  const found = ts.getPreEmitDiagnostics(ts.createProgram([name], options, host));
-  return found.map((error) => ts.flattenDiagnosticMessageText(error.messageText, " ")).join("\n");
+  writeFileSync(file, TYPES + declarations.join("\n"));
+  const tsc = spawnSync(join(HERE, "node_modules/.bin/tsc"), [...OPTIONS, file], { encoding: "utf8" });
+  assert.ifError(tsc.error);
+  return tsc.stdout + tsc.stderr;
 }
 
 const files = readdirSync(FOLDER);

@@ -2,7 +2,6 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 // @ts-expect-error Its declarations lack these exports.
 import { create, ts } from "@custom-elements-manifest/analyzer";
@@ -16,7 +15,7 @@ import { create, ts } from "@custom-elements-manifest/analyzer";
  * @typedef {Entry & Lists & { tagName?: string, superclass?: { name: string } }} Declaration
  */
 
-export const SOURCE = fileURLToPath(new URL("../elements", import.meta.url));
+export const SOURCE = join(import.meta.dirname, "../elements");
 const BUNDLE = "dist/modules/index.js";
 const LISTS = /** @type {const} */ (["members", "attributes", "events", "slots", "cssParts", "cssProperties"]);
 

@@ -2,6 +2,7 @@
 
 import { join, posix } from "node:path";
 
+// This is TypeScript 6. Version 7 drops the descriptions of `@typedef` and `@overload` from the declarations that it writes.
 import ts from "typescript";
 
 import { elements, SOURCE } from "./manifest.mjs";

@@ -6,20 +6,19 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 
-const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
+const PACKAGE = join(import.meta.dirname, "..");
 
-function tsc(...options) {
-  const compiler = join(PACKAGE, "node_modules/typescript/bin/tsc");
-  const { status, stdout } = spawnSync(process.execPath, [compiler, ...options], { cwd: PACKAGE, encoding: "utf8" });
+function compile(compiler, ...options) {
+  const program = join(PACKAGE, "node_modules/.bin", compiler);
+  const { status, stdout } = spawnSync(program, options, { cwd: PACKAGE, encoding: "utf8" });
   assert.equal(status, 0, stdout);
 }
 
 test("the declarations are those of the source", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "tertulia-backend-"));
   t.after(() => rmSync(folder, { recursive: true }));
-  tsc("--project", "tsconfig.declarations.json", "--outDir", folder);
+  compile("tsc6", "--project", "tsconfig.declarations.json", "--outDir", folder);
   const files = (folder) =>
     readdirSync(folder, { recursive: true })
       .filter((name) => name.endsWith(".ts"))
@@ -28,5 +27,15 @@ test("the declarations are those of the source", (t) => {
 });
 
 test("a strict program in TypeScript compiles against them, even without Node's types", () => {
-  tsc("--ignoreConfig", "--noEmit", "--strict", "--lib", "ES2023", "--module", "NodeNext", "tests/consumer.ts");
+  compile(
+    "tsc",
+    "--ignoreConfig",
+    "--noEmit",
+    "--strict",
+    "--lib",
+    "ES2023",
+    "--module",
+    "NodeNext",
+    "tests/consumer.ts",
+  );
 });

@@ -6,10 +6,10 @@ import { copyFileSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFile
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 
-const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
-const COMPILER = join(PACKAGE, "node_modules/typescript/bin/tsc");
+const PACKAGE = join(import.meta.dirname, "..");
+const TSC = join(PACKAGE, "node_modules/.bin/tsc");
+const TSC_6 = join(PACKAGE, "node_modules/.bin/tsc6");
 const NPM = ["--silent", "--offline", "--no-audit", "--no-fund", "--no-update-notifier"];
 
 test("a strict program in TypeScript compiles against the installed package, and runs", (t) => {
@@ -21,7 +21,7 @@ test("a strict program in TypeScript compiles against the installed package, and
   run("npm", "install", ...NPM, join(folder, packed.filename));
 
   // They are in the repository, so that it can be installed from there without a compiler: `npm run types` makes them.
-  run(process.execPath, COMPILER, "--project", join(PACKAGE, "tsconfig.declarations.json"), "--outDir", join(folder, "types"));
+  run(TSC_6, "--project", join(PACKAGE, "tsconfig.declarations.json"), "--outDir", join(folder, "types"));
   for (const name of readdirSync(join(folder, "types"), { recursive: true }).filter((name) => name.endsWith(".ts"))) {
     const [made, kept] = [join(folder, "types", name), join(PACKAGE, "dist", name)].map((file) => readFileSync(file, "utf8"));
     assert.equal(kept, made, `${name} is older than the source: npm run types`);
@@ -35,10 +35,10 @@ test("a strict program in TypeScript compiles against the installed package, and
 
   copyFileSync(join(PACKAGE, "tests/consumer/app.ts"), join(folder, "app.ts"));
   const options = ["--strict", "--target", "ES2022", "--lib", "ES2023", "--module", "NodeNext"];
-  run(process.execPath, COMPILER, ...options, "app.ts");
+  run(TSC, ...options, "app.ts");
   // As bundlers of React Native and of browsers look packages up.
   const bundled = ["--strict", "--target", "ES2022", "--lib", "ES2023,DOM", "--noEmit"];
-  run(process.execPath, COMPILER, ...bundled, "--module", "ESNext", "--moduleResolution", "Bundler", "app.ts");
+  run(TSC, ...bundled, "--module", "ESNext", "--moduleResolution", "Bundler", "app.ts");
   const result = JSON.parse(run(process.execPath, "app.js"));
   assert.deepEqual(result, { texts: ["day", "sealed", "hola"], code: "lost", id: true, state: "pending", kept: 2 });
 });

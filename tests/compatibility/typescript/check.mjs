@@ -7,7 +7,6 @@
 // old type if they get it. Both must hold if it has both uses, or if no function or class uses it.
 
 import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import { Comparison } from "./differences.mjs";
 import { Declarations, entryPoints, exportsOf, isPrivate, referenceName, ts } from "./exports.mjs";
@@ -145,6 +144,6 @@ export function breaks(releasedFolder, currentFolder) {
   return [...found].sort();
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   for (const line of breaks(process.argv[2], process.argv[3])) console.log(line);
 }

@@ -2,11 +2,12 @@
 // that one kit never reads.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import ts from "typescript";
+import { isBindingElement, isPropertyAccessExpression } from "@typescript/native/ast";
+import { API, ModuleKind } from "@typescript/native/sync";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const TYPES = [
@@ -55,19 +56,20 @@ function namesIn(...folders) {
     .filter((it) => /\.(js|tsx?)$/.test(it.name));
   const names = new Set();
   const visit = (node) => {
-    if (ts.isPropertyAccessExpression(node)) names.add(node.name.text);
-    if (ts.isBindingElement(node)) names.add((node.propertyName ?? node.name).text);
-    ts.forEachChild(node, visit);
+    if (isPropertyAccessExpression(node)) names.add(node.name.text);
+    if (isBindingElement(node)) names.add((node.propertyName ?? node.name)?.text);
+    node.forEachChild(visit);
   };
-  for (const { parentPath, name } of files)
-    visit(ts.createSourceFile(name, readFileSync(join(parentPath, name), "utf8"), ts.ScriptTarget.Latest));
+  using api = new API();
+  for (const { parentPath, name } of files) visit(api.createSourceFileFromFile(join(parentPath, name)).sourceFile);
   return names;
 }
 
 function fieldsOfViews() {
   const entry = join(ROOT, "client/typescript/dist/views/index.d.ts");
-  const program = ts.createProgram([entry], { strict: true, module: ts.ModuleKind.NodeNext, types: [] });
-  const checker = program.getTypeChecker();
+  using api = new API();
+  const program = api.createProgram([entry], { strict: true, module: ModuleKind.NodeNext, types: [] });
+  const checker = program.getProject().checker;
   const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry)));
   const symbolOf = (name) => exported.find((it) => it.name === name) ?? assert.fail(`the views have no ${name}`);
   const types = [

@@ -12,7 +12,7 @@ const ICONS = {
   failed: icons.warning,
 };
 
-export function tick(/** @type {keyof ICONS} */ state) {
+export function tick(/** @type {keyof typeof ICONS} */ state) {
   const label = { role: "img", "aria-label": t[state], title: t[state] };
   return h("span", { class: "tick", "data-state": state, testid: "tick", ...label }, ICONS[state]());
 }

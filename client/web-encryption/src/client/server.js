@@ -42,7 +42,7 @@ export class Server {
 
   /**
    * @param {{ url: string, token: () => string | null, level: () => number }} client `token` is `null` while there is no connection
-   * @param {typeof fetch} fetch
+   * @param {typeof globalThis.fetch} fetch
    */
   constructor({ url, token, level }, fetch) {
     this.#base = `${url.replace(/^ws/i, "http").replace(/(\/v1\/ws)?\/*$/, "")}/v1/`;
