@@ -3,7 +3,6 @@
 //   node libraries.mjs CLIENT_PACKAGE BACKEND_PACKAGE
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { WebSocket } from "ws";
 
 const [{ Client }, { Tertulia, TokenSigner }] = await Promise.all(process.argv.slice(2).map((name) => import(name)));
 const { ROUTER: url, SECRET: secret, API_KEY: apiKey } = process.env;
@@ -11,7 +10,7 @@ const [ANA, BRUNO] = ["ana", "bruno"].map((name) => `${name}-${randomUUID()}@exa
 const signer = new TokenSigner({ secret, issuer: "app.example" });
 
 async function connect(userId) {
-  const client = await Client.open({ url, userId, token: () => signer.sign(userId), platform: "bot", version: "1", WebSocket });
+  const client = await Client.open({ url, userId, token: () => signer.sign(userId), platform: "bot", version: "1" });
   const isOnline = new Promise((resolve) => client.on("connection", (state) => state === "online" && resolve()));
   client.start();
   await isOnline;

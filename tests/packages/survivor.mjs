@@ -2,13 +2,11 @@
 //
 //   node survivor.mjs URL TOKEN FILE
 import { writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 
 import { Client } from "../../client/typescript/src/index.js";
 
-const { WebSocket } = createRequire(new URL("../../target/socketio-clients/", import.meta.url))("ws");
 const [url, token, file] = process.argv.slice(2);
-const client = await Client.open({ url, userId: "42", token: () => token, platform: "bot", version: "1", WebSocket });
+const client = await Client.open({ url, userId: "42", token: () => token, platform: "bot", version: "1" });
 const isOnline = new Promise((resolve) => client.on("connection", (state) => state === "online" && resolve()));
 client.start();
 await isOnline;

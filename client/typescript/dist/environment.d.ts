@@ -19,7 +19,7 @@ export function utf8Bytes(text: string): number;
 export function cutToBytes(text: string, bytes: number): string;
 export function isReactNative(): boolean;
 /**
- * What of a WebSocket is used: the standard one of browsers, React Native and Node ≥ 22, or the package `ws`.
+ * What of a WebSocket is used: the standard one of browsers, React Native and Node, or the package `ws`.
  */
 export type WebSocketLike = {
     onopen: any;

@@ -2,7 +2,7 @@
 // be missing. No DOM, no Buffer, no `crypto.subtle`, no `URL`.
 
 /**
- * What of a WebSocket is used: the standard one of browsers, React Native and Node ≥ 22, or the package `ws`.
+ * What of a WebSocket is used: the standard one of browsers, React Native and Node, or the package `ws`.
  * @typedef {object} WebSocketLike
  * @property {any} onopen
  * @property {any} onmessage

@@ -1,7 +1,6 @@
 // The chat page's sample people, as clients in Node, and what they have written to Ana.
 
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 
 import { files, memoryFiles } from "../../../client/typescript/src/files/index.js";
 import { Client } from "../../../client/typescript/src/index.js";
@@ -10,8 +9,6 @@ import { Encryption } from "../../../client/web-encryption/src/index.js";
 import { Profile } from "../../../client/web-encryption/tests/support/store.mjs";
 import { URL_OF_ROUTER, User } from "../support/stage.mjs";
 import { ROOT } from "./phone.mjs";
-
-const WebSocket = createRequire(`${ROOT}client/typescript/`)("ws");
 
 export const until = (find) =>
   untilSoon(String(find), find, Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000)).then(find);
@@ -23,7 +20,6 @@ async function connected(user, options) {
     token: () => user.account.token,
     platform: "web",
     version: "1.0.0",
-    WebSocket,
     files: files({ store: memoryFiles() }),
     ...options,
   });

@@ -33,7 +33,7 @@ fetch_for_libraries() {
     echo '{"private": true}' >package.json
     for file in /artifacts/*/*.tgz; do tar -xOf "$file" package/package.json; done |
         jq -r '.dependencies // {} | to_entries[] | select(.key | startswith("tertulia") | not) | "\(.key)@\(.value)"' |
-        xargs -d '\n' npm install --loglevel error --no-audit --no-fund ws
+        xargs -d '\n' npm install --loglevel error --no-audit --no-fund
 }
 
 install_libraries() {

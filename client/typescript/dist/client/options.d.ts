@@ -18,7 +18,7 @@
  * @property {boolean | "onScreen"} [previews] the list comes with its last messages and counts; events and full settings are
  *   fetched when a conversation is shown. With `"onScreen"`, the newest rows come first, and only rows on screen get their
  *   last message, presence and fresh profiles: see `client.screen`
- * @property {import("../environment.js").WebSocketClass} [WebSocket] where there is no global one (Node 20)
+ * @property {import("../environment.js").WebSocketClass} [WebSocket] in place of the global one
  * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
@@ -152,7 +152,7 @@ export type ClientOptions = {
      */
     previews?: boolean | "onScreen" | undefined;
     /**
-     * where there is no global one (Node 20)
+     * in place of the global one
      */
     WebSocket?: import("../environment.js").WebSocketClass | undefined;
     /**

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { WebSocket } from "ws";
 
 import { memoryStorage } from "../../src/index.js";
 import { photo, temporaryFolder } from "../support/rest.mjs";
@@ -17,7 +16,7 @@ async function signIn() {
   const body = JSON.stringify({ name: `u${randomBytes(6).toString("hex")}` });
   const headers = { "content-type": "application/json" };
   const { user, token } = await (await fetch(`${url}/v1/dev/login`, { method: "POST", headers, body })).json();
-  const app = { url, platform: "android", version: "1.0.0", WebSocket, storage: memoryStorage() };
+  const app = { url, platform: "android", version: "1.0.0", storage: memoryStorage() };
   // The first token is refused, so that it has to be renewed.
   return { ...app, userId: user.user_id, token: (refused) => (refused ? token : "outdated") };
 }

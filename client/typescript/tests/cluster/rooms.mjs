@@ -3,14 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import WebSocket from "ws";
 
 import { Client } from "../../src/index.js";
 import { rooms, visit } from "../../src/rooms/index.js";
 import { closePoll, lookUpView, pinsView, pollMessage, showing, vote } from "../../src/views/index.js";
 
 const { url, roomId, tokens } = JSON.parse(process.env.STAGE);
-const optionsOf = (name) => ({ url, WebSocket, platform: "node", version: "1.0.0", token: () => tokens[name] });
+const optionsOf = (name) => ({ url, platform: "node", version: "1.0.0", token: () => tokens[name] });
 const texts = (room) => room.messages.map((it) => `${room.profileOf(it.sender_id)?.name}: ${it.content}`).join();
 const next = (room, name) => new Promise((resolve) => room.on(name, resolve));
 

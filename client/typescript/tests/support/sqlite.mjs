@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { WebSocket } from "ws";
+import { DatabaseSync } from "node:sqlite";
 
 import BetterSqlite from "../../../../tests/sqlite/index.cjs";
 import { Client, directConversationId } from "../../src/index.js";
@@ -11,8 +11,8 @@ import { nodeSqlite, sqliteStorage } from "../../src/sqlite/index.js";
 import { ANA, ME } from "./events.mjs";
 import { Server, isOnline, until } from "./server.mjs";
 
-/** `SQLITE=node` runs the tests on `node:sqlite`, which needs Node 22. */
-export const Database = process.env.SQLITE === "node" ? (await import("node:sqlite")).DatabaseSync : BetterSqlite;
+/** `SQLITE=better-sqlite3` runs these tests on that library, which the random tests and those of React always use. */
+export const Database = process.env.SQLITE === "better-sqlite3" ? BetterSqlite : DatabaseSync;
 
 export const numbered = (from, to, word = "text") =>
   Array.from({ length: to - from + 1 }, (_, n) => `${word} ${from + n}`);
@@ -33,7 +33,7 @@ export async function phone(t) {
   });
   async function open({ userId = ME, driver = nodeSqlite(db), storage, ...options } = {}) {
     const client = await Client.open({
-      ...{ url: server.url, userId, token: () => userId, platform: "bot", version: "1.0", WebSocket },
+      ...{ url: server.url, userId, token: () => userId, platform: "bot", version: "1.0" },
       storage: storage ?? sqliteStorage(driver, options),
     });
     client.on("storage", (error) => errors.push(error));

@@ -93,11 +93,10 @@ async fn the_python_programs_in_the_guides_send_and_receive_messages() {
 #[tokio::test]
 async fn the_javascript_program_chats() {
     let cluster = cluster().await;
-    // As `npm install FOLDER` links them.
+    // As `npm install FOLDER` links it.
     let modules = cluster.folder().join("node_modules");
     fs::create_dir(&modules).unwrap();
     symlink(in_checkout("client/typescript"), modules.join("tertulia-client")).unwrap();
-    symlink(in_checkout("client/typescript/node_modules/ws"), modules.join("ws")).unwrap();
     fs::write(cluster.folder().join("hello.mjs"), program("docs/build/typescript.md", "js")).unwrap();
     greets_and_prints_the_answer(&cluster, "JavaScript", Command::new("node").arg("hello.mjs")).await;
     cluster.assert_no_errors();
