@@ -35,9 +35,13 @@ want_browser() { want chromium chromium chromium-sandbox fonts-liberation; }
 
 want_prometheus() { want prometheus prometheus; }
 
+# Debian's Node is too old, so this installs nothing.
 want_node() {
-    want node nodejs
-    want npm npm
+    local version
+    version=$(node --version 2>/dev/null) || version=none
+    [[ $version =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)) ||
+        die "Node 26 or newer is needed, and the PATH has $version: see https://nodejs.org/en/download"
+    command -v npm >/dev/null || die "npm is needed: it comes with Node from https://nodejs.org/en/download"
 }
 
 # Python with venv, and the websockets package for tests/bench/sanctions.py.
@@ -270,7 +274,7 @@ install_package_tools() { python_tools "$ROOT/deploy/package/requirements.txt" "
 install_package_tests() {
     install_package_tools
     local to=$ROOT/target/package-dependencies pins=(backend/python/requirements.txt deploy/package/requirements.txt)
-    made_of "$to" "$(cd "$ROOT" && cat "${pins[@]}" {backend/node,client/typescript}/package-lock.json | sha256sum)" \
+    made_of "$to" "$(cd "$ROOT" && cat "${pins[@]}" backend/node/package-lock.json | sha256sum)" \
         fetch_package_dependencies "$to"
 }
 
@@ -279,6 +283,6 @@ fetch_package_dependencies() {
     "$ROOT/target/package-tools/venv/bin/python3" -m pip download --quiet --disable-pip-version-check --no-deps --dest "$1" \
         -r <(grep -hiE '^(pyjwt|cryptography|cffi|pycparser|typing_extensions|urllib3|flit_core)==' \
             "$ROOT"/{backend/python,deploy/package}/requirements.txt) || die "pip could not fetch the libraries' dependencies"
-    install_node_tools backend/node client/typescript
-    (cd "$1" && npm pack --silent --ignore-scripts "$ROOT/backend/node/node_modules/jose" "$ROOT/client/typescript/node_modules/ws")
+    install_node_tools backend/node
+    (cd "$1" && npm pack --silent --ignore-scripts "$ROOT/backend/node/node_modules/jose")
 }

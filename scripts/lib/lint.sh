@@ -62,7 +62,7 @@ lint_rust() {
 lint_wasm_crate() { scripts/web-encryption --lint; }
 
 lint_javascript() {
-    want_node && install_wanted
+    want_node
     install_node_tools "$SETTINGS" tests/browser scripts/lib/generate web backend/node client/{typescript,web-encryption} \
         examples/assistant
     PATH=$ROOT/$SETTINGS/node_modules/.bin:$PATH
@@ -79,7 +79,7 @@ lint_javascript_files() {
     mapfile -t typed < <(grep -vE "$TESTS|$TYPED_PACKAGES|$TYPED_WITH_EXPO" <<<"$list")
     eslint --config "$SETTINGS/eslint.config.js" --max-warnings 0 --cache --cache-location "$TOOLS/eslint" "${fix[@]}" "${files[@]}" || status=1
     prettier "$mode" --log-level warn --cache --cache-location "$TOOLS/prettier" "${files[@]}" || status=1
-    tsc --noEmit --strict --allowJs --checkJs --skipLibCheck --target es2023 --module nodenext \
+    tsc --noEmit --strict --allowJs --checkJs --skipLibCheck --target esnext --module nodenext \
         --typeRoots "$SETTINGS/node_modules/@types" --types node tests/browser/support/bridge.mjs "${typed[@]}" || status=1
     return "$status"
 }

@@ -103,10 +103,10 @@ need_bindings() {
     made_of "$ROOT/target/bindings" "$inputs" "$ROOT/scripts/bindings" --dev
 }
 
-need_node_tools() { want_node && install_wanted && install_node_tools "$@"; }
+need_node_tools() { want_node && install_node_tools "$@"; }
 
 need_sqlite() {
-    want_node && install_wanted
+    want_node
     install_sqlite
 }
 
@@ -116,24 +116,18 @@ need_react() {
 }
 
 need_socketio_clients() {
-    want_node && install_wanted
+    want_node
     install_socketio_clients
 }
 
 need_backend() {
-    want_node && install_wanted
+    want_node
     install_backend_tools
 }
 
-# The AI SDK needs Node 22.
 need_agents() {
-    if ! command -v micromamba >/dev/null; then
-        say "it needs micromamba, to install Node 22"
-        return "$UNAVAILABLE"
-    fi
-    conda_tools node-22 nodejs=22
     need_backend
-    need_node_tools backend/node tests/agents examples/assistant
+    install_node_tools tests/agents examples/assistant
 }
 
 need_browser() {

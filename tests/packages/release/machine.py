@@ -80,7 +80,7 @@ class Machine:
         }
         self.network: list[str] = []
         if root == "runner":
-            self.add_tool("node-20", NODE_PROGRAMS)
+            self.add_tool("node-26", NODE_PROGRAMS)
             self.add_tool("helm", ["helm"])
         if root != "bookworm":
             self.add_rust()

@@ -33,7 +33,7 @@ async fn run_with(files: &[&str], nodes: u32, variables: &[(&str, &str)]) -> Clu
             .start()
             .await;
     cluster.wait_for_level().await;
-    let mut node = Command::new(root().join("target/node-22/bin/node"));
+    let mut node = Command::new("node");
     node.args(["--test", "--test-reporter=spec", "--test-force-exit"]).args(files).envs([
         ("TERTULIA_URL", cluster.router_url(1).as_str()),
         ("TERTULIA_API_KEY", API_KEY),
@@ -47,7 +47,7 @@ async fn run_with(files: &[&str], nodes: u32, variables: &[(&str, &str)]) -> Clu
     ]);
     node.envs(variables.iter().copied());
     let status = node.current_dir(root().join("tests/agents")).kill_on_drop(true).status().await;
-    assert!(status.expect("scripts/test installs Node 22").success());
+    assert!(status.expect("node is on the PATH").success());
     cluster
 }
 
