@@ -91,7 +91,7 @@ function twoChunks({ first, onDemand }) {
       // Resolving them here keeps these imports, whatever a package says about its side effects.
       onResolve({ filter: /^\// }, ({ path }) => ({ path }));
       onLoad({ filter: /./, namespace: "public" }, ({ path }) => {
-        const source = PUBLIC[/** @type {keyof PUBLIC} */ (path)];
+        const source = PUBLIC[/** @type {keyof typeof PUBLIC} */ (path)];
         return { contents: `export * from ${JSON.stringify(source)};${importsFor(source)}`, resolveDir: WEB };
       });
       onLoad({ filter: /\.js(on)?$/, namespace: "file" }, ({ path }) => {
