@@ -1,5 +1,5 @@
 # Builds the servers and tertuliactl from source, on any machine with Docker or Podman. compose.yaml uses it.
-FROM rust:1-bookworm AS build
+FROM rust:1.100-bookworm AS build
 # `quick` builds in minutes, and is too slow for measuring.
 ARG PROFILE=release
 WORKDIR /source
