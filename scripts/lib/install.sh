@@ -39,8 +39,9 @@ want_prometheus() { want prometheus prometheus; }
 want_node() {
     local version
     version=$(node --version 2>/dev/null) || version=none
-    [[ $version =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)) ||
+    if [[ ! $version =~ ^v([0-9]+) ]] || ((BASH_REMATCH[1] < 26)); then
         die "Node 26 or newer is needed, and the PATH has $version: see https://nodejs.org/en/download"
+    fi
     command -v npm >/dev/null || die "npm is needed: it comes with Node from https://nodejs.org/en/download"
 }
 
