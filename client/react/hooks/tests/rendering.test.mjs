@@ -24,11 +24,10 @@ import {
   useTyping,
   useUnread,
 } from "tertulia-react";
-import { WebSocket } from "ws";
 
 import { ANA, BRUNO, DIRECT, ME, hook, ok, screen, stage, strictly, until } from "./stage.mjs";
 
-const optionsOf = ({ url }, userId) => ({ url, userId, token: () => userId, platform: "web", version: "1", WebSocket });
+const optionsOf = ({ url }, userId) => ({ url, userId, token: () => userId, platform: "web", version: "1" });
 
 test("a new message renders only its row, a key press only the field, and typing only the indicator", async (t) => {
   const { server, showing, push, answers } = await stage(t);
@@ -246,7 +245,6 @@ test("the example of docs/build/react.md renders on a server, and shows a receiv
   const app = h(App, { url: server.url, userId: ME, token: () => ME });
   assert.equal(renderToString(app), "<p>Loading…</p>");
 
-  globalThis.WebSocket = WebSocket;
   server.write(ANA, ME, "hola");
   const { element, render } = screen(t);
   render(app);

@@ -5,7 +5,6 @@ import { readFileSync } from "node:fs";
 
 import { Client } from "tertulia-client";
 import { Encryption } from "tertulia-web-encryption";
-import { WebSocket } from "ws";
 
 import { Profile } from "../../../web-encryption/tests/support/store.mjs";
 import { until } from "../../../typescript/tests/support/server.mjs";
@@ -34,7 +33,6 @@ export async function device({ userId, token }) {
     token: () => token,
     platform: "web",
     version: "1.0",
-    WebSocket,
     encryption,
   });
   client.start();

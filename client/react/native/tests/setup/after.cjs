@@ -1,5 +1,6 @@
 // A real network, limited to this machine: Expo's libraries must not reach Expo's servers from a test.
 
+// Node's own WebSocket cannot drop a connection without closing it, as a phone does when it goes offline.
 const WebSocket = require("ws");
 
 function local(url) {
