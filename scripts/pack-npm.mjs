@@ -17,7 +17,7 @@ const USAGE = `Makes the tarballs of the npm packages, and prints their paths.
   npm         the JavaScript client and back-end packages
   elements    the JavaScript client, and the custom elements for web pages. The first run downloads their compiler
   react       the JavaScript client, and the packages for React and React Native. The first run downloads their compiler,
-              React Native and Expo into the checkout, about 850 MB
+              React Native and Expo into the checkout, about 1,100 MB
   encryption  those of react, and the two for end-to-end encryption. Build their engines first: scripts/phone-encryption
   --out DIR   write them to this folder (default: target/packages in the checkout)
 
@@ -33,7 +33,7 @@ const GROUPS = new Map([
 ]);
 /** The packages that are compiled, and where their tools are installed. */
 const TOOLS = new Map([
-  ["client/react/native", { folder: "client/react", megabytes: 850 }],
+  ["client/react/native", { folder: "client/react", megabytes: 1100 }],
   ["web/elements", { folder: "web", megabytes: 100 }],
 ]);
 const ENGINES = ["vodozemac.js", "android", "TertuliaVodozemac.xcframework"];

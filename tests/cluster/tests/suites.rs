@@ -65,7 +65,7 @@ mod long {
     }
 
     #[test]
-    fn the_react_packages_work_on_the_newest_expo() {
+    fn the_react_packages_work_on_the_oldest_expo() {
         run_in(".", "scripts/check-expo");
     }
 

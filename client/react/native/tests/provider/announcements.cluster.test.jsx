@@ -23,7 +23,7 @@ test("a follower is notified, reads offline, and unfollows", async () => {
   const coach = await connect({ userId: "ana", token: await tokenOf("ana") });
   await becomes(() => coach.list().length, 1);
   const [channel] = coach.list();
-  render(<App />);
+  await render(<App />);
   await press(/^Club news/);
   await screen.findByText("1 watching");
   await coach.send(channel, "Welcome to the season");
@@ -34,12 +34,12 @@ test("a follower is notified, reads offline, and unfollows", async () => {
   await becomes(async () => (await get("/v1/conversations")).conversations[0].read_seq, channel.log.knownSeq);
 
   await act(async () => phone.setOnline(false));
-  screen.unmount();
+  await screen.unmount();
   await coach.send(channel, "No training today");
   const message = await pushed("message");
   expect(message).toMatchObject({ title: "Club news", body: "Ana Ruiz: No training today" });
   phone.tap(await phone.notify(message.data));
-  render(<App />);
+  await render(<App />);
   await screen.findByLabelText(/^Ana Ruiz: No training/);
   await screen.findByLabelText(/^Ana Ruiz: Welcome/);
 
@@ -48,7 +48,7 @@ test("a follower is notified, reads offline, and unfollows", async () => {
   await press("Unfollow");
   await screen.findByRole("button", { name: "Follow" });
   await act(async () => phone.setOnline(false));
-  screen.unmount();
-  render(<App />);
+  await screen.unmount();
+  await render(<App />);
   await screen.findByText("No chats yet");
 });

@@ -76,10 +76,10 @@ test("a failed storage leaves the app on screen, and is retried by the user or o
   const { instance } = app;
   (await call(0)).fail(new Error("the storage timed out"));
   await becomes(() => [app.status.state, app.status.error?.message], ["failed", "the storage timed out"]);
-  act(app.status.retry);
+  await act(app.status.retry);
   (await call(1)).fail(new Error("again"));
   await reaches(app, "failed");
-  act(() => phone.setAppState("active"));
+  await act(() => phone.setAppState("active"));
   const last = await call(2);
   expect([app.status.state, phone.awake.size]).toEqual(["opening", 1]);
   last.open();

@@ -15,7 +15,7 @@ const App = jest.requireActual("../../../../../examples/expo/App").default;
 const press = async (name) => fireEvent.press(await screen.findByRole("button", { name, disabled: false }));
 
 async function write(text) {
-  fireEvent.changeText(await screen.findByLabelText("Mensaje"), text);
+  await fireEvent.changeText(await screen.findByLabelText("Mensaje"), text);
   await press("Enviar");
   await screen.findByText(new RegExp(text));
 }
@@ -29,8 +29,8 @@ test("a Spanish phone sends a photo offline, restarts, and opens a group's notif
   Object.assign(phone, { language: "es-ES", isExpoGo: true });
   const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
   await bruno.setProfile({ name: "Bruno" });
-  render(<App />);
-  fireEvent.changeText(await screen.findByLabelText("Name"), ` ${ana.name.replace("ana-", "Aná ")} `);
+  await render(<App />);
+  await fireEvent.changeText(await screen.findByLabelText("Name"), ` ${ana.name.replace("ana-", "Aná ")} `);
   await press("Sign in");
   const group = await bruno.groups.create("Montañeros", [ana.userId]);
   bruno.show(group);
@@ -45,8 +45,8 @@ test("a Spanish phone sends a photo offline, restarts, and opens a group's notif
   await screen.findByLabelText("Quitar: cima.jpg");
   await write("La cima");
   await write("Sin cobertura");
-  screen.unmount();
-  render(<App />);
+  await screen.unmount();
+  await render(<App />);
   await press(/^Montañeros/);
   await screen.findByTestId("photo");
   expect(textsOf(bruno, group)).toEqual(["Ya salgo"]);
@@ -64,7 +64,7 @@ test("a Spanish phone sends a photo offline, restarts, and opens a group's notif
   const headers = { authorization: `Bearer ${ana.token}` };
   await becomes(async () => (await (await fetch(`${url}/v1/devices`, { headers })).json()).devices.length, 1);
   await act(async () => phone.setOnline(false));
-  screen.unmount();
+  await screen.unmount();
   await bruno.send(group, {
     files: [{ source: new TextEncoder().encode("the valley"), name: "valle.jpg", content_type: "image/jpeg" }],
   });
@@ -72,7 +72,7 @@ test("a Spanish phone sends a photo offline, restarts, and opens a group's notif
   expect(message).toMatchObject({ title: "Montañeros", body: "Bruno: 📷 Foto" });
 
   phone.tap(await phone.notify(message.data));
-  render(<App />);
+  await render(<App />);
   await becomes(() => screen.getAllByTestId("photo").length, 2);
   await act(async () => phone.setOnline(true));
   await becomes(() => phone.filesWith("the valley").length, 1);

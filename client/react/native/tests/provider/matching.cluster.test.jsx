@@ -59,7 +59,7 @@ test("the matching app opens a chat on a match, and removes its composer on an u
     EXPO_PUBLIC_APP_TOKEN: appToken(ana),
   });
   const App = jest.requireActual("../../../../../examples/matching/phone/App").default;
-  render(<App />);
+  await render(<App />);
   await type("Person", bea);
   expect(phone.prompts).toBe(0);
   await press("Like");

@@ -1,6 +1,6 @@
 import { expect } from "@jest/globals";
 import { render, waitFor } from "@testing-library/react-native";
-import { StrictMode, useEffect, useState } from "react";
+import { StrictMode, act, useEffect, useState } from "react";
 import { useClient } from "tertulia-react";
 import {
   TertuliaProvider,
@@ -11,6 +11,17 @@ import {
   useSignOut,
   useVisibleChat,
 } from "tertulia-react-native";
+
+/** Renders a change synchronously. Testing Library's `act` also waits for promises, which hides the states in between. */
+function renderNow(change) {
+  const before = globalThis.IS_REACT_ACT_ENVIRONMENT;
+  globalThis.IS_REACT_ACT_ENVIRONMENT = true;
+  try {
+    act(change);
+  } finally {
+    globalThis.IS_REACT_ACT_ENVIRONMENT = before;
+  }
+}
 
 /** Renders a provider in strict mode. The result has what the hooks below it last returned. */
 export async function mount(props) {
@@ -30,9 +41,15 @@ export async function mount(props) {
       </TertuliaProvider>
     </StrictMode>
   );
-  const { rerender, unmount } = render(tree({}));
+  let show;
+  function Root() {
+    const [shown, setShown] = useState(() => tree({}));
+    useEffect(() => void (show = (next) => renderNow(() => setShown(next))), []);
+    return shown;
+  }
+  await render(<Root />);
   await waitFor(() => expect(Boolean(app.client)).toBe(true));
-  return Object.assign(app, { unmount, update: (changes) => rerender(tree(changes)) });
+  return Object.assign(app, { unmount: () => show(null), update: (changes) => show(tree(changes)) });
 }
 
 export const becomes = (read, value) => waitFor(async () => expect(await read()).toEqual(value));

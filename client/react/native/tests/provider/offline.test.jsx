@@ -76,13 +76,13 @@ test("a storage that does not open is shown, and can be tried again", async () =
   const openDatabase = jest
     .fn(async () => ({ driver: expoSqlite(database) }))
     .mockRejectedValueOnce(new Error("disk is full"));
-  render(
+  await render(
     <TertuliaProvider {...ana} modules={{ openDatabase }} onError={() => {}}>
       <Text>open</Text>
     </TertuliaProvider>,
   );
   await screen.findByText("disk is full");
-  fireEvent.press(screen.getByText("Try again"));
+  await fireEvent.press(screen.getByText("Try again"));
   await screen.findByText("open");
 });
 
@@ -135,7 +135,7 @@ test("a start in the background shows no prompt until the app is in front", asyn
   phone.setAppState("background");
   const app = await mount(ana);
   await becomes(() => app.push.status, "undetermined");
-  act(() => phone.setAppState("active"));
+  await act(() => phone.setAppState("active"));
   await becomes(() => app.client.push.state, "pending");
   expect([phone.prompts, phone.badge]).toEqual([1, null]);
 });

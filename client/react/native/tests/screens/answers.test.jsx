@@ -40,7 +40,7 @@ async function show(options) {
   client = await server.client({ after() {} }, "ana");
   client.start();
   await until("the list", () => client.isSynced);
-  render(
+  await render(
     <ClientProvider client={client}>
       <SessionContext value={{ showChat() {} }}>
         <NativeContext value={native}>

@@ -48,7 +48,7 @@ async function show(fields, element = <Messenger onSignIn={() => {}} />) {
   client = await server.client({ after() {} }, "ana", { encryption: device });
   client.start();
   await until("the list", () => client.isSynced);
-  render(
+  await render(
     <ClientProvider client={client}>
       <EncryptionContext value={{ device, screens: encryption().screens }}>{element}</EncryptionContext>
     </ClientProvider>,
@@ -199,7 +199,7 @@ test("an app can open the recovery sheet from its own button, and restore a back
     </ScreensProvider>,
   );
   await press("Recovery: locked");
-  fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
+  await fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
   await press("Restore");
   await screen.findByText("Recovery: used");
 });
@@ -210,7 +210,7 @@ test("one line stands for unreadable messages, and leads to the recovery key", a
   await press(/^Omar/);
   await screen.findByText("3 messages cannot be read on this device.");
   await press("Enter recovery key");
-  fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
+  await fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
   await press("Restore");
   await screen.findByLabelText(/^Omar: Two/);
   expect(screen.queryByText(/cannot be read/)).toBeNull();

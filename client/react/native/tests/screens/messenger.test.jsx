@@ -54,7 +54,7 @@ async function show(element) {
   client = await server.client({ after() {} }, "ana", { files: files({ store: memoryFiles() }) });
   client.start();
   await until("the list", () => client.isSynced);
-  render(element, {
+  await render(element, {
     wrapper: ({ children }) => (
       <ClientProvider client={client}>
         <SessionContext value={session}>{children}</SessionContext>
@@ -100,7 +100,7 @@ test("a new message renders one row, and typing renders none", async () => {
   expect(rows).toEqual(["One more"]);
   expect([...new Set(chats)]).toEqual(["Omar"]);
 
-  fireEvent.changeText(await labelled("Message"), "An answer");
+  await fireEvent.changeText(await labelled("Message"), "An answer");
   server.push("ana", "dm:typing", { conversation_id, user_id: "omar", typing: true, expires_in_ms: 60_000 });
   await screen.findByText("typing…");
   expect(rows).toEqual(["One more"]);
@@ -118,10 +118,10 @@ test("a screen reader hears each message, and can reply and follow links without
     "https://example.org/map",
   ]);
   expect(screen.queryByText("Chats")).toBeNull();
-  perform(message, "https://example.org/map");
+  await perform(message, "https://example.org/map");
   expect(openLink.mock.calls).toEqual([["https://example.org/map"]]);
-  perform(message, "reply");
-  fireEvent.changeText(await labelled("Message"), "Thanks");
+  await perform(message, "reply");
+  await fireEvent.changeText(await labelled("Message"), "Thanks");
   await press("Send");
   await labelled(/^You: Thanks, .*, Sent$/);
   expect(server.heardOf("dm:send")[0].data.reply_to).toBe(first.id);
@@ -132,12 +132,12 @@ test("a screen reader hears each message, and can reply and follow links without
 test("a notification opens its thread, and the back button closes a menu, the thread and the chat", async () => {
   const { id, conversation_id: conversationId } = server.write("omar", "ana", "Hello");
   await show(<Messenger />);
-  act(() => session.tap({ conversationId, threadId: id }));
-  perform(await labelled(/^Omar: Hello/), "activate");
+  await act(() => session.tap({ conversationId, threadId: id }));
+  await perform(await labelled(/^Omar: Hello/), "activate");
   expect(session.visible).toBe(conversationId);
   for (const heading of ["Report", "Thread", "Omar"]) {
     await screen.findByText(heading);
-    pressBack();
+    await pressBack();
   }
   await screen.findByText("Chats");
   expect([backHandlers.size, session.visible]).toEqual([0, null]);
@@ -146,11 +146,11 @@ test("a notification opens its thread, and the back button closes a menu, the th
 test("nothing is marked as read while the messenger is not focused", async () => {
   const { conversation_id: conversationId } = server.write("omar", "ana", "Hello");
   await show(<Messenger focused={false} />);
-  act(() => session.tap({ conversationId }));
+  await act(() => session.tap({ conversationId }));
   await labelled(/^Omar: Hello/);
   await settle();
   expect([client.badge, backHandlers.size]).toEqual([1, 0]);
-  screen.rerender(<Messenger />);
+  await screen.rerender(<Messenger />);
   await waitFor(() => expect(client.badge).toBe(0));
 });
 
@@ -162,7 +162,7 @@ test("a slow drag upwards stops following the end", async () => {
   const list = screen.getByTestId("messages");
   const sizes = { contentSize: { width: 400, height: 2000 }, layoutMeasurement: { width: 400, height: 900 } };
   for (let y = 1100; y > 1040; y -= 0.75)
-    fireEvent.scroll(list, { nativeEvent: { ...sizes, contentOffset: { x: 0, y } } });
+    await fireEvent.scroll(list, { nativeEvent: { ...sizes, contentOffset: { x: 0, y } } });
   await labelled(english.toLatest);
 });
 
@@ -176,7 +176,7 @@ test("a caption waits for photos that are still being scaled", async () => {
     </NativeContext>,
   );
   await press(/^Omar/);
-  fireEvent.changeText(await labelled("Message"), "The view");
+  await fireEvent.changeText(await labelled("Message"), "The view");
   await press("Attach");
   await press("Photos");
   expect(await labelled("Send")).toBeDisabled();
@@ -205,9 +205,9 @@ test("an app can override the messenger's components, wording, colours, menus an
   );
   expect(await screen.findByText("Buzón")).toHaveStyle({ color: "#abcdef" });
   await press("Nuevo chat");
-  await press("Omar (tienda)");
+  await press(/Omar \(tienda\)$/);
   await screen.findByText("Pedido 17");
-  perform(await labelled(/: Hola/), "activate");
+  await perform(await labelled(/: Hola/), "activate");
   await screen.findByText("Responder");
   expect(screen.queryByText("Denunciar")).toBeNull();
   await press("Traducir");
@@ -250,7 +250,7 @@ test("an encrypted chat has a notice in place of the composer, and keeps what wa
   await press(/^Omar/);
   const field = await labelled("Message");
   encrypt(first);
-  fireEvent.changeText(field, "A secret");
+  await fireEvent.changeText(field, "A secret");
   await screen.findByText(english.cannotEncrypt);
   expect(screen.queryByLabelText("Message")).toBeNull();
   await until("the draft is saved", () => server.heardOf("conversation:keep").length > 0);
@@ -259,12 +259,12 @@ test("an encrypted chat has a notice in place of the composer, and keeps what wa
   await press("Discard");
   await waitFor(() => expect(screen.queryByText("A secret")).toBeNull());
 
-  perform(await labelled(/^You: Mine/), "activate");
+  await perform(await labelled(/^You: Mine/), "activate");
   await screen.findByText("Forward");
   expect([screen.queryByText("Reply"), screen.queryByText("Edit")]).toEqual([null, null]);
   await press("Forward");
-  await screen.findByRole("button", { name: "Mei" });
-  expect(screen.queryByRole("button", { name: "Omar" })).toBeNull();
+  await screen.findByRole("button", { name: /Mei$/ });
+  expect(screen.queryByRole("button", { name: /Omar$/ })).toBeNull();
   expect(JSON.stringify(server.heard)).not.toContain("secret");
 });
 
@@ -272,10 +272,10 @@ test("the encryption notice also shows in a thread and in Spanish, but not with 
   const first = server.write("omar", "ana", "Hola");
   encrypt(first);
   await show(<Messenger locale="es" />);
-  act(() => session.tap({ conversationId: first.conversation_id, threadId: first.id }));
+  await act(() => session.tap({ conversationId: first.conversation_id, threadId: first.id }));
   await screen.findByText("Hilo");
   await screen.findByText(/^Este chat está cifrado de extremo a extremo/);
-  screen.rerender(<Messenger parts={{ Composer: () => <Text>Own composer</Text> }} />);
+  await screen.rerender(<Messenger parts={{ Composer: () => <Text>Own composer</Text> }} />);
   await screen.findByText("Own composer");
   expect(screen.queryByText(english.cannotEncrypt)).toBeNull();
 });
@@ -306,17 +306,17 @@ test("the examples of docs/build/react.md work", async () => {
   await labelled(/^Omar: Your order/);
   const { conversation_id: conversationId } = server.write("mei", "ana", "Hello");
   await screen.findByRole("button", { name: /Hello/ });
-  act(() => session.tap({ conversationId }));
+  await act(() => session.tap({ conversationId }));
   await labelled(/^Mei: Hello/);
   expect(client.shown.id).toBe(conversationId);
   await press("Back");
   await waitFor(() => expect(client.shown?.id).toBe(order.conversation_id));
 
-  screen.rerender(<ShopChat />);
+  await screen.rerender(<ShopChat />);
   await screen.findByText("Inbox");
   await press(/^Omar, Order 17/);
   await screen.findByText("Order 17");
-  perform(await labelled(/^Omar: Order 17, \d/), "activate");
+  await perform(await labelled(/^Omar: Order 17, \d/), "activate");
   await screen.findByText("Report");
   expect(screen.queryByText("Forward")).toBeNull();
 });
@@ -342,11 +342,11 @@ test("an unsent message is edited, and then deleted", async () => {
   await labelled(/^Omar: Hello/);
   await client.stop();
   await client.send(client.direct("omar"), "A tpyo");
-  perform(await labelled(/^You: A tpyo, .*Waiting to be sent$/), "activate");
+  await perform(await labelled(/^You: A tpyo, .*Waiting to be sent$/), "activate");
   await press("Edit");
-  fireEvent.changeText(await labelled("Message"), "A typo");
+  await fireEvent.changeText(await labelled("Message"), "A typo");
   await press("Save");
-  perform(await labelled(/^You: A typo, .*Waiting to be sent$/), "activate");
+  await perform(await labelled(/^You: A typo, .*Waiting to be sent$/), "activate");
   await press("Delete");
   await screen.findByText(english.deleteTitle);
   await press("Delete");
@@ -362,7 +362,7 @@ test("a row's layout that arrives after the row has left the list is ignored", a
   let cell = await screen.findByText("Mei");
   while (!cell.props.onLayout) cell = cell.parent;
   const { onLayout } = cell.props;
-  screen.rerender(list(["Omar"]));
+  await screen.rerender(list(["Omar"]));
   await waitFor(() => expect(screen.queryByText("Mei")).toBeNull());
   expect(() => onLayout({ nativeEvent: { layout: { width: 400, height: 40 } } })).not.toThrow();
 });

@@ -1,9 +1,10 @@
 // Makes docs/reference/components.md from the sources' types and comments. Run it to write the page.
 
-const { readdirSync, readFileSync, writeFileSync } = require("node:fs");
+const { readdirSync, writeFileSync } = require("node:fs");
 const { join } = require("node:path");
 
-const ts = require("typescript");
+const ts = require("typescript/ast");
+const { API } = require("typescript/sync");
 
 const ROOT = join(__dirname, "../../../../..");
 const PAGE = join(ROOT, "docs/reference/components.md");
@@ -13,11 +14,10 @@ const VALUES = "MessageType AnswerPartProps MessageItem MessageActions LinkPrevi
 
 const sources = join(ROOT, "client/react/native/src");
 const files = readdirSync(sources, { recursive: true }).filter((it) => /\.tsx?$/.test(it));
+using api = new API();
 const declarations = new Map(
   [...files.map((it) => join(sources, it)), join(ROOT, "client/typescript/dist/model/timeline.d.ts")]
-    .flatMap((file) => [
-      ...ts.createSourceFile(file, readFileSync(file, "utf8"), ts.ScriptTarget.Latest, true).statements,
-    ])
+    .flatMap((file) => [...api.createSourceFileFromFile(file).sourceFile.statements])
     .filter((it) => ts.isInterfaceDeclaration(it) || ts.isTypeAliasDeclaration(it))
     .map((it) => [it.name.text, it]),
 );
@@ -33,9 +33,9 @@ function membersOf(node) {
 }
 
 function section(title, node) {
-  const rows = membersOf(node).map(({ name, questionToken, type, jsDoc }) => {
+  const rows = membersOf(node).map(({ name, postfixToken, type, jsDoc }) => {
     const description = cell(ts.getTextOfJSDocComment(jsDoc?.at(-1).comment));
-    return `| \`${name.getText()}${questionToken ? "?" : ""}\` | \`${cell(typeText(type))}\` | ${description} |`;
+    return `| \`${name.getText()}${postfixToken ? "?" : ""}\` | \`${cell(typeText(type))}\` | ${description} |`;
   });
   const others = basesOf(node).flatMap((base) => {
     if (base === "ScreensOptions") return ["It also takes the [options](#options).\n"];

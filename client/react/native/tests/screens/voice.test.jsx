@@ -50,9 +50,11 @@ async function settle() {
   for (let step = 0; step < 10; step++) await act(() => jest.advanceTimersByTimeAsync(100));
 }
 const tap = (name) => fireEvent.press(screen.getByRole("button", { name }));
-const press = (name) => (tap(name), settle());
-function record() {
-  fireEvent(screen.getByRole("button", { name: "Record a voice message" }), "accessibilityAction");
+const press = (name) => tap(name).then(settle);
+async function record() {
+  const { onAccessibilityAction } = screen.getByRole("button", { name: "Record a voice message" }).props;
+  // `fireEvent` would wait for the handler's promise, which waits for the fake timers.
+  await act(() => void onAccessibilityAction());
   return settle();
 }
 const player = () => [...device.players].at(-1);
@@ -68,14 +70,14 @@ afterEach(async () => {
 });
 
 test("the screen stays on while a message plays, and only then", async () => {
-  render(app());
+  await render(app());
   await press(/^Play/);
   expect(isScreenOn()).toBe(true);
   await press(/^Pause/);
   expect(isScreenOn()).toBe(false);
   await press(/^Play/);
   expect([player().playing, isScreenOn()]).toEqual([true, true]);
-  act(() => void player().interrupt());
+  await act(() => void player().interrupt());
   await settle();
   expect(isScreenOn()).toBe(false);
   await press(/^Play/);
@@ -86,7 +88,7 @@ test("the screen stays on while a message plays, and only then", async () => {
 });
 
 test("the screen stays on during a recording, until it ends or reaches its limit", async () => {
-  render(app());
+  await render(app());
   await record();
   expect(isScreenOn()).toBe(true);
   await press("Discard");
@@ -103,7 +105,7 @@ test.each([
   ["has just been paused", () => tap(/^Pause/)],
   ["has just ended", () => act(async () => (player().finish(), jest.advanceTimersByTimeAsync(1)))],
 ])("a reply has sound, and a video plays, if a message %s", async (_, prepare) => {
-  render(app());
+  await render(app());
   await press(/^Play/);
   await prepare();
   await record();
@@ -112,21 +114,21 @@ test.each([
   await press(/^Play/);
   expect([device.recorder.isRecording, player().playing, device.mode.allowsRecording]).toEqual([false, true, false]);
   await prepare();
-  screen.rerender(app({ hasVideo: true }));
+  await screen.rerender(app({ hasVideo: true }));
   await settle();
   expect(device.video).toEqual({ playing: true });
 });
 
 test("a video that interrupts a recording plays", async () => {
-  render(app());
+  await render(app());
   await record();
-  screen.rerender(app({ hasVideo: true }));
+  await screen.rerender(app({ hasVideo: true }));
   await settle();
   expect([device.recorder.isRecording, device.video]).toEqual([false, { playing: true }]);
 });
 
 test("the user's music pauses for a message and for a recording, and then continues", async () => {
-  render(app());
+  await render(app());
   for (const [begin, end] of [
     [() => press(/^Play/), () => press(/^Pause/)],
     [() => press(/^Play/), () => (player().finish(), settle())],
@@ -141,7 +143,7 @@ test("the user's music pauses for a message and for a recording, and then contin
 });
 
 test("the app's audio mode is kept during a message and restored after it, also if the recorder fails", async () => {
-  render(app({ voice: { audioMode: OWN_MODE } }));
+  await render(app({ voice: { audioMode: OWN_MODE } }));
   const restored = { ...OWN_MODE, allowsRecording: false };
   await press(/^Play/);
   expect(device.mode).toEqual({ ...restored, interruptionMode: "doNotMix" });
@@ -157,7 +159,7 @@ test("the app's audio mode is kept during a message and restored after it, also 
 });
 
 test("an app can keep the music playing and let the screen lock", async () => {
-  render(app({ voice: { pauseMusic: false, keepScreenOn: false } }));
+  await render(app({ voice: { pauseMusic: false, keepScreenOn: false } }));
   await press(/^Play/);
   expect([player().playing, device.isMusicPlaying, isScreenOn()]).toEqual([true, true, false]);
   await record();
@@ -167,7 +169,7 @@ test("an app can keep the music playing and let the screen lock", async () => {
 test("an app can opt out of the kit setting the audio mode", async () => {
   await installed.audio.setAudioModeAsync({ ...OWN_MODE, allowsRecording: true });
   const { mode } = device;
-  render(app({ voice: { audioMode: false } }));
+  await render(app({ voice: { audioMode: false } }));
   await press(/^Play/);
   await record();
   expect(device.recorder).toMatchObject({ isRecording: true, isSilent: false });
