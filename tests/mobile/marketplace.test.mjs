@@ -107,7 +107,10 @@ test("a guest can sign in, make an offer and buy an item in the phone app", { ti
   await bruno.see("market-new-chat");
   await bruno.write("Is it 2*3*1.5 m?");
   await ana.button(/^Brass lamp, Bruno, 1 unread message.*Is it 2\*3\*1.5 m/).waitFor();
-  assert.equal(await ana.button(/^Blue sofa/).count(), 0);
+  // The other tab lists the sofa too. It is inert, but Playwright still finds its buttons.
+  const reachable = ana.page.locator("body :not([inert] *)");
+  assert.equal(await reachable.and(ana.button(/^Blue sofa/)).count(), 0);
+  assert.equal(await reachable.and(ana.button(/^Brass lamp, Bruno, 1 unread/)).count(), 1);
   await inbox(ana).getByText("1").first().waitFor({ state: "attached" });
   await ana.see("market-inbox");
 
