@@ -1,9 +1,6 @@
 //! `tertuliactl store convert`: gives a store of an earlier release the layout of new ones, in one transaction.
 
-use std::{
-    convert::Infallible,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use tertulia_connect::Dsn;
@@ -71,7 +68,7 @@ pub async fn run(
     bail!("store {id} is unchanged: a long query, such as a dump or a vacuum, holds its tables. Try again later")
 }
 
-async fn show_progress(watcher: &Client, started: Instant, size: &str) -> Infallible {
+async fn show_progress(watcher: &Client, started: Instant, size: &str) -> ! {
     let database_bytes = async || watcher.query_one(DATABASE_BYTES, &[]).await.ok()?.try_get::<_, i64>(0).ok();
     let before = database_bytes().await;
     loop {

@@ -1,10 +1,10 @@
 //! Tests that cached reads match the store whatever Redis contains, on a real Postgres and a real Redis.
 
-use std::{fs, time::Duration};
+use std::{assert_matches, fs, time::Duration};
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
 use tertulia_node::store::{
     AppendBatch, FoldBatch, LaneConnection, LaneId, Layout, NameFrom, NewEvent, Stamp, Store, StoreError,
@@ -349,8 +349,8 @@ async fn cached_reads_are_rejected_for_a_deposed_owner() {
     owner.warm_up(&format!("tertulia:profile:{ANA}"), async || owner.profiles_agree(&[ANA]).await).await;
     let taken = store(&owner.cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
     assert_eq!(taken.len(), 1);
-    assert!(matches!(owner.cache.history(owner.at(), &read).await, Err(StoreError::NotOwner)));
-    assert!(matches!(owner.cache.profiles(owner.at(), &[ANA]).await, Err(StoreError::NotOwner)));
+    assert_matches!(owner.cache.history(owner.at(), &read).await, Err(StoreError::NotOwner));
+    assert_matches!(owner.cache.profiles(owner.at(), &[ANA]).await, Err(StoreError::NotOwner));
 }
 
 #[tokio::test]

@@ -4,7 +4,10 @@
 //! reason, so one is inferred: a node that loses all its slots at once without draining was considered dead or was
 //! stopping. Any other reassignment is for balance.
 
-use std::{collections::BTreeMap, fmt::Write as _};
+use std::{
+    collections::BTreeMap,
+    fmt::{self, Write as _},
+};
 
 use crate::{Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState, TopologyChange};
 
@@ -17,6 +20,12 @@ pub struct ChangeDescription {
     pub what: String,
     /// The reason, if there is more to say.
     pub why: Option<String>,
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(None).what)
+    }
 }
 
 impl Change {

@@ -248,27 +248,33 @@ macro_rules! counter {
 
 number_id!(
     /// A node. Never reused: a node whose disk was wiped comes back under a new id.
-    NodeId, u32
+    NodeId,
+    u32
 );
 number_id!(
     /// A router, for names in logs, certificates and metrics; the map does not list routers.
-    RouterId, u32
+    RouterId,
+    u32
 );
 number_id!(
     /// A worker, for names in logs, certificates and metrics; the map does not list workers.
-    WorkerId, u32
+    WorkerId,
+    u32
 );
 number_id!(
     /// A store: one Postgres database that holds the partitions of some slots.
-    StoreId, u32
+    StoreId,
+    u32
 );
 number_id!(
     /// A move of slots between stores. The id is the map version at its start, so it is never reused.
-    MoveId, u64
+    MoveId,
+    u64
 );
 number_id!(
     /// A join token. Tokens are counted from 1, so an id is never reused.
-    JoinTokenId, u32
+    JoinTokenId,
+    u32
 );
 counter!(
     /// Counts a node's starts. An owner is (node, incarnation), so a restart is a change of owner.

@@ -227,9 +227,9 @@ fn half(user: UserId, keys: &[(KeyDeviceId, String)]) -> String {
         context.update(&about);
         hash = context.finish().as_ref().to_vec();
     }
-    let five = |bytes: &[u8]| {
+    let five = |bytes: &[u8; 5]| {
         let number = bytes.iter().fold(0_u64, |number, byte| number << 8 | u64::from(*byte));
         format!("{:05}", number % 100_000)
     };
-    hash.chunks_exact(5).take(DIGITS / 5).map(five).collect()
+    hash.as_chunks().0.iter().take(DIGITS / 5).map(five).collect()
 }

@@ -2,7 +2,7 @@
 
 use rusqlite::{
     ToSql,
-    types::{FromSql, FromSqlError, FromSqlResult, ToSqlOutput, ValueRef},
+    types::{Assign, FromSql, FromSqlError, FromSqlResult, ValueRef},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{
@@ -16,8 +16,8 @@ pub struct Id<T>(pub T);
 macro_rules! ids {
     ($($id:ident),*) => {$(
         impl ToSql for Id<$id> {
-            fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-                Ok(self.0.to_bytes().to_vec().into())
+            fn to_sql(&self, parameter: Assign) -> rusqlite::Result<()> {
+                self.0.to_bytes().to_sql(parameter)
             }
         }
 
@@ -38,8 +38,8 @@ ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, SignInId, 
 pub struct Count(pub u64);
 
 impl ToSql for Count {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(i64::try_from(self.0).unwrap_or(i64::MAX).into())
+    fn to_sql(&self, parameter: Assign) -> rusqlite::Result<()> {
+        i64::try_from(self.0).unwrap_or(i64::MAX).to_sql(parameter)
     }
 }
 
@@ -77,8 +77,8 @@ pub fn count(it: impl Into<Count>) -> Count {
 pub struct Json<T>(pub T);
 
 impl<T: Serialize> ToSql for Json<T> {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(serde_json::to_string(&self.0).expect("plain data encodes").into())
+    fn to_sql(&self, parameter: Assign) -> rusqlite::Result<()> {
+        serde_json::to_string(&self.0).expect("plain data encodes").into_sql(parameter)
     }
 }
 

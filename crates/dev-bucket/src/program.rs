@@ -4,7 +4,6 @@
 //! router at this bucket) and `address`. It writes `address` last, once it listens.
 
 use std::{
-    convert::Infallible,
     fs::{self, OpenOptions},
     io::{self, Write as _},
     net::SocketAddr,
@@ -43,7 +42,7 @@ pub async fn main() -> ExitCode {
     ExitCode::FAILURE
 }
 
-async fn serve(arguments: Arguments) -> anyhow::Result<Infallible> {
+async fn serve(arguments: Arguments) -> anyhow::Result<!> {
     let dir = &arguments.dir;
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
     let (secret, receipt_key) = (key(&dir.join("secret.key"))?, key(&dir.join("receipt.key"))?);

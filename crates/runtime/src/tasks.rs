@@ -6,7 +6,6 @@
 use std::{
     borrow::Cow,
     collections::BTreeMap,
-    convert::Infallible,
     fmt, fs,
     future::Future,
     io::{self, IsTerminal as _},
@@ -236,7 +235,7 @@ impl Supervisor {
     }
 
     /// Turns each SIGHUP into a reload, for as long as it is polled.
-    async fn reload_at_hangups(&self) -> io::Result<Infallible> {
+    async fn reload_at_hangups(&self) -> io::Result<!> {
         if !*HANGUP_STOPS {
             let mut hangup = signal(SignalKind::hangup())?;
             while hangup.recv().await.is_some() {
@@ -341,6 +340,8 @@ pub(crate) fn panic_text(join: JoinError) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tokio::sync::oneshot;
 
     use super::*;
@@ -352,7 +353,7 @@ mod tests {
         let supervisor = Supervisor::new();
         supervisor.spawn(TaskSpec::fatal("raft"), async { anyhow::bail!("disk full") });
         let reason = timeout(DRAIN, supervisor.run_until_shutdown(DRAIN)).await.unwrap().unwrap();
-        assert!(matches!(&reason, ExitReason::TaskFailed { task } if task == "raft"), "{reason:?}");
+        assert_matches!(&reason, ExitReason::TaskFailed { task } if task == "raft");
         assert_eq!(reason.exit_code(), 1);
     }
 
@@ -412,7 +413,7 @@ mod tests {
         assert!(ended.await.is_err());
         assert!(!supervisor.token().is_cancelled());
         supervisor.shut_down();
-        assert!(matches!(supervisor.run_until_shutdown(DRAIN).await.unwrap(), ExitReason::Requested));
+        assert_matches!(supervisor.run_until_shutdown(DRAIN).await.unwrap(), ExitReason::Requested);
     }
 
     #[tokio::test]
@@ -434,7 +435,7 @@ mod tests {
         assert_eq!(supervisor.running(), 2);
         supervisor.shut_down();
         let reason = timeout(DRAIN, supervisor.run_until_shutdown(DRAIN)).await.unwrap().unwrap();
-        assert!(matches!(reason, ExitReason::Requested), "{reason:?}");
+        assert_matches!(reason, ExitReason::Requested);
         assert!(saw_drained.try_recv().is_ok());
         assert!(saw_aborted.await.is_err());
         assert_eq!(supervisor.running(), 0);

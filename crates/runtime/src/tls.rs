@@ -287,7 +287,7 @@ fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, 
 pub fn expiry<'a>(certificates: impl IntoIterator<Item = &'a CertificateDer<'static>>) -> Duration {
     // Skip a certificate that does not parse: TLS rejects it anyway.
     let parsed = certificates.into_iter().filter_map(|it| x509_cert::Certificate::from_der(it).ok());
-    parsed.map(|it| it.tbs_certificate.validity.not_after.to_unix_duration()).min().unwrap_or_default()
+    parsed.map(|it| it.tbs_certificate().validity().not_after.to_unix_duration()).min().unwrap_or_default()
 }
 
 pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, IdentityError> {

@@ -14,7 +14,7 @@ use std::{
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use jiff::{Span, Timestamp, Zoned, civil::DateTime, tz::TimeZone};
+use jiff::{Span, Timestamp, ZonedDateTime, civil::DateTime, tz::TimeZone};
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::audit::{Act, Break, Chain, Filter, Head, PAGE_MAX, Start};
@@ -173,9 +173,9 @@ impl From<&FilterArgs> for Filter {
 
 fn moment_ms(text: &str) -> Result<i64, &'static str> {
     let text = text.trim();
-    let in_utc = || text.parse::<DateTime>().ok()?.to_zoned(TimeZone::UTC).ok();
-    let ago = || Timestamp::now().to_zoned(TimeZone::UTC).checked_sub(text.parse::<Span>().ok()?.abs()).ok();
-    let moment = text.parse().ok().or_else(|| in_utc().or_else(ago).as_ref().map(Zoned::timestamp));
+    let in_utc = || text.parse::<DateTime>().ok()?.to_zoned_datetime(TimeZone::UTC).ok();
+    let ago = || Timestamp::now().to_zoned_datetime(TimeZone::UTC).checked_sub(text.parse::<Span>().ok()?.abs()).ok();
+    let moment = text.parse().ok().or_else(|| in_utc().or_else(ago).as_ref().map(ZonedDateTime::timestamp));
     moment
         .map(Timestamp::as_millisecond)
         .ok_or("expected 2026-05-01, 2026-05-01 10:00, 2026-05-01T10:00+02:00, 2h or 30d")

@@ -93,7 +93,7 @@ fn a_token_signed_by_another_key_is_refused() {
 
 #[test]
 fn a_token_cannot_choose_its_algorithm() {
-    let public_key_as_secret = EncodingKey::from_secret(ISSUER_KEY.public_key_pem().as_bytes());
+    let public_key_as_secret = EncodingKey::from_secret(ISSUER_KEY.public_key_pem().as_bytes()).unwrap();
     let with_public_key_as_secret =
         jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims(), &public_key_as_secret).unwrap();
     assert_eq!(verify(&with_public_key_as_secret), Err(TokenError::Signature));

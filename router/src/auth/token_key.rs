@@ -75,7 +75,8 @@ impl TokenKey {
         if secret.len() < SECRET_BYTES_MIN {
             return Err(InvalidKey::WeakSecret(secret.len()));
         }
-        Ok(Self { kid: None, algorithm: Algorithm::HS256, key: DecodingKey::from_secret(secret.as_bytes()) })
+        let key = DecodingKey::from_secret(secret.as_bytes()).expect("the secret is not empty");
+        Ok(Self { kid: None, algorithm: Algorithm::HS256, key })
     }
 
     /// From a public key or a certificate. Nothing else of a certificate is checked.

@@ -2,7 +2,6 @@
 //! that a peer can delay has a deadline.
 
 use std::{
-    convert::Infallible,
     io::{Read, Write},
     net::{IpAddr, Shutdown},
     sync::Arc,
@@ -328,7 +327,7 @@ async fn serve_http<F: Future<Output = Response>>(
     answer: impl Fn(hyper::Request<Incoming>) -> F,
     closed: &CancellationToken,
 ) {
-    let service = service_fn(move |request| answer(request).map(Ok::<_, Infallible>));
+    let service = service_fn(move |request| answer(request).map(Ok::<_, !>));
     let connection = tertulia_http::http().serve_connection(TokioIo::new(stream), service).with_upgrades();
     let mut connection = std::pin::pin!(connection);
     tokio::select! {

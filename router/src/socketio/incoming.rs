@@ -1,6 +1,6 @@
 //! A client's event, as received from the library.
 
-use std::{convert::Infallible, sync::Arc};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use socketioxide::{
@@ -32,9 +32,9 @@ impl Incoming {
 }
 
 impl FromMessage<LocalAdapter> for Incoming {
-    type Error = Infallible;
+    type Error = !;
 
-    fn from_message(socket: Arc<Socket>, mut arguments: Value, ack_id: Option<i64>) -> Result<Self, Infallible> {
+    fn from_message(socket: Arc<Socket>, mut arguments: Value, ack_id: Option<i64>) -> Result<Self, !> {
         let ack = match ack_id {
             Some(_) => Some(AckSender::from_message_parts(&socket, &mut arguments, &ack_id)?),
             None => None,
@@ -47,9 +47,9 @@ impl FromMessage<LocalAdapter> for Incoming {
 pub(super) struct RawAuth(pub(super) Option<Value>);
 
 impl FromConnectParts<LocalAdapter> for RawAuth {
-    type Error = Infallible;
+    type Error = !;
 
-    fn from_connect_parts(_: &Arc<Socket>, auth: &Option<Value>) -> Result<Self, Infallible> {
+    fn from_connect_parts(_: &Arc<Socket>, auth: &Option<Value>) -> Result<Self, !> {
         Ok(Self(auth.clone()))
     }
 }

@@ -5,7 +5,7 @@ use std::{cell::RefCell, rc::Rc, time::Instant};
 use anyhow::{Context as _, bail, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hdrhistogram::Histogram;
-use rand::Rng as _;
+use rand::RngExt as _;
 use tertulia_bench::{
     body::Bodies,
     connection::{Session, SignIn, SignedIn},

@@ -1,6 +1,6 @@
 //! The values that steps are made of. Most are plausible and recent, so that steps meet; some are anything.
 
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 
 use crate::{
     model::Model,
@@ -90,7 +90,7 @@ impl Pools<'_> {
         let is_new = self.rng.random_bool(if has_direct { 0.05 } else { 0.3 }) && self.by != User::App;
         if is_new {
             let (user, peer) = (self.by, self.any(PEOPLE)?);
-            Some(Chat::between(user, peer)).filter(|_| user != peer || self.rng.random_bool(0.3))
+            (user != peer || self.rng.random_bool(0.3)).then_some(Chat::between(user, peer))
         } else {
             self.chat()
         }

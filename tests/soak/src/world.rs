@@ -401,8 +401,8 @@ impl World {
 
 /// Everybody has a friend, and some are in groups.
 fn arrange(users: &[UserId], groups: usize, group_size: usize) -> Vec<Conversation> {
-    let pairs = users.chunks_exact(2).enumerate().map(|(pair, users)| Conversation {
-        id: DirectPair::new(users[0], users[1]).conversation_id(),
+    let pairs = users.as_chunks().0.iter().enumerate().map(|(pair, [one, other])| Conversation {
+        id: DirectPair::new(*one, *other).conversation_id(),
         members: vec![2 * pair, 2 * pair + 1],
     });
     let groups = (0..groups).map(|_| Conversation {

@@ -53,7 +53,8 @@ impl Container {
 
     /// A token that every container accepts.
     pub fn token(user: &str) -> String {
-        let (claims, key) = (json!({ "sub": user, "exp": u32::MAX }), EncodingKey::from_secret(SECRET.as_bytes()));
+        let claims = json!({ "sub": user, "exp": u32::MAX });
+        let key = EncodingKey::from_secret(SECRET.as_bytes()).expect("the secret is not empty");
         jsonwebtoken::encode(&Header::default(), &claims, &key).expect("claims can be signed")
     }
 

@@ -17,7 +17,7 @@ use std::{
 };
 
 use nfq::{Message, Queue, Verdict};
-use rand::{Rng, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt, SeedableRng as _, rngs::StdRng};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 /// The number of each host's only `NFQUEUE`.
@@ -42,7 +42,7 @@ impl HoldBack {
         Self { share: 1.0, least: time, most: time }
     }
 
-    fn time(&self, rng: &mut impl Rng) -> Duration {
+    fn time(&self, rng: &mut impl RngExt) -> Duration {
         match rng.random_bool(self.share) {
             true => rng.random_range(self.least..=self.most),
             false => Duration::ZERO,

@@ -126,22 +126,19 @@ impl Process {
     }
 }
 
-/// A binary of this workspace, where cargo puts it: beside the running binary, or the folder of the running test.
+/// A binary of this workspace, where cargo puts it: in the folder of the running program's profile.
 pub fn binary(name: &str) -> PathBuf {
     let path = profile_folder().join(name);
     assert!(path.is_file(), "{} is not built: run scripts/test, or first cargo build --workspace", path.display());
     path
 }
 
-/// Of `target/debug/deps/test-1234`, and of `target/debug/binary`: `target/debug`.
+/// Of `target/debug/build/PACKAGE/HASH/out/test`, and of `target/debug/binary`: `target/debug`.
 fn profile_folder() -> PathBuf {
     let own = std::env::current_exe().expect("a process knows its own path");
     let folder = own.parent().expect("it lies in a folder");
-    if folder.ends_with("deps") {
-        folder.parent().expect("deps/ lies in a folder").to_owned()
-    } else {
-        folder.to_owned()
-    }
+    let build = folder.ancestors().nth(3).filter(|build| folder.ends_with("out") && build.ends_with("build"));
+    build.and_then(Path::parent).unwrap_or(folder).to_owned()
 }
 
 /// The build's folder: `target`.

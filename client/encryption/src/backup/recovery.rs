@@ -56,7 +56,7 @@ impl fmt::Display for RecoveryKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let check = digest(&SHA256, &self.0);
         let bytes = [self.0.as_slice(), &check.as_ref()[..CHECK_BYTES]].concat();
-        for (place, five) in bytes.chunks_exact(5).enumerate() {
+        for (place, five) in bytes.as_chunks::<5>().0.iter().enumerate() {
             let bits = five.iter().fold(0_u64, |bits, byte| bits << 8 | u64::from(*byte));
             for letter in 0..8 {
                 if letter % 4 == 0 && (place > 0 || letter > 0) {

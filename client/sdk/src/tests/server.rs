@@ -44,7 +44,7 @@ impl Server {
         thread::spawn(move || {
             runtime.block_on(async {
                 let listener = TcpListener::from_std(listener).unwrap();
-                for connection in 1.. {
+                for connection in 1..u32::MAX {
                     let (stream, _) = listener.accept().await.unwrap();
                     tokio::spawn(serve(stream, connection, log.clone()));
                 }

@@ -1,7 +1,7 @@
 //! Carries out commands about scheduled messages.
 
 use jiff::{
-    Span, Zoned,
+    Span, ZonedDateTime,
     civil::{DateTime, Time},
     tz::TimeZone,
 };
@@ -21,7 +21,7 @@ impl EffectWorker {
             Some((name, rest)) if name.starts_with('#') => (self.named(id, name)?, rest.trim()),
             _ => (SendMessage::default(), words),
         };
-        let read = words.split_once(' ').and_then(|(at, text)| Some((moment(at, &Zoned::now())?, text.trim())));
+        let read = words.split_once(' ').and_then(|(at, text)| Some((moment(at, &ZonedDateTime::now())?, text.trim())));
         let (at, text) = read.ok_or_else(|| Failure(USAGE.into()))?;
         let at_ms = at.timestamp().as_millisecond();
         self.client.schedule(id, SendMessage { content: Some(text.to_owned()), ..old }, at_ms)?;
@@ -64,12 +64,12 @@ fn line(it: &ScheduledMessage) -> String {
 }
 
 /// Parses a future time: the next occurrence of a time of day, a duration from now, or a date with a time.
-fn moment(text: &str, now: &Zoned) -> Option<Zoned> {
+fn moment(text: &str, now: &ZonedDateTime) -> Option<ZonedDateTime> {
     let at = if let Ok(clock) = Time::strptime("%H:%M", text) {
         let day = if clock > now.time() { now.clone() } else { now.tomorrow().ok()? };
         day.with().time(clock).build()
     } else if let Ok(date) = DateTime::strptime("%Y-%m-%dT%H:%M", text) {
-        date.to_zoned(now.time_zone().clone())
+        date.to_zoned_datetime(now.time_zone().clone())
     } else {
         // With seconds, a time of day would be read as a duration.
         now.checked_add(text.parse::<Span>().ok().filter(|_| !text.contains(':'))?)
@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn a_scheduled_time_is_a_time_of_day_duration_or_date_in_the_future() {
-        let now = jiff::civil::date(2030, 1, 1).at(12, 0, 0, 0).to_zoned(TimeZone::UTC).unwrap();
+        let now = jiff::civil::date(2030, 1, 1).at(12, 0, 0, 0).to_zoned_datetime(TimeZone::UTC).unwrap();
         let read = |text| moment(text, &now).map(|at| at.strftime("%d %H:%M").to_string());
         for (text, wanted) in
             [("18:30", "01 18:30"), ("9:05", "02 09:05"), ("1h30m", "01 13:30"), ("2030-01-31T09:00", "31 09:00")]

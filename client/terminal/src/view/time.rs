@@ -1,9 +1,9 @@
 //! Formats times for people.
 
-use jiff::{Timestamp, Zoned, civil::Date, tz::TimeZone};
+use jiff::{Timestamp, ZonedDateTime, civil::Date, tz::TimeZone};
 
-fn at(ms: i64, zone: &TimeZone) -> Zoned {
-    Timestamp::from_millisecond(ms).unwrap_or_default().to_zoned(zone.clone())
+fn at(ms: i64, zone: &TimeZone) -> ZonedDateTime {
+    Timestamp::from_millisecond(ms).unwrap_or_default().to_zoned_datetime(zone.clone())
 }
 
 pub fn day(ms: i64, zone: &TimeZone) -> Date {
@@ -42,7 +42,7 @@ pub fn full(ms: i64, zone: &TimeZone) -> String {
     at(ms, zone).strftime("%F %H:%M").to_string()
 }
 
-fn days_between(then: &Zoned, today: &Zoned) -> i32 {
+fn days_between(then: &ZonedDateTime, today: &ZonedDateTime) -> i32 {
     (today.date() - then.date()).get_days()
 }
 

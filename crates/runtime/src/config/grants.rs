@@ -160,7 +160,7 @@ impl FromStr for Expiry {
     fn from_str(text: &str) -> Result<Self, InvalidExpiry> {
         // Choose the format by length: the date parser would also accept a time without an offset, and drop the time.
         let parsed = if text.len() == "2030-06-30".len() {
-            text.parse::<Date>().and_then(|date| date.to_zoned(TimeZone::UTC)).map(|start| start.timestamp())
+            text.parse::<Date>().and_then(|date| date.to_zoned_datetime(TimeZone::UTC)).map(|start| start.timestamp())
         } else {
             text.parse()
         };

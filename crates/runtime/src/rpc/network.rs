@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeMap,
-    convert::Infallible,
     future::pending,
     time::{Duration, Instant},
 };
@@ -63,8 +62,8 @@ impl Counts {
 
 impl Network {
     /// Samples a connection until the future is dropped. Those through memory and those of operators do not count.
-    pub async fn watch(&self, peer: PeerName, quic: Option<&quinn::Connection>) -> Infallible {
-        let Some(quic) = quic.filter(|_| peer != PeerName::Operator) else { return pending().await };
+    pub async fn watch(&self, peer: PeerName, quic: Option<&quinn::Connection>) -> ! {
+        let Some(quic) = quic.filter(|_| peer != PeerName::Operator) else { pending().await };
         let (sent_total, lost_total) = (counter!(RPC_PACKETS_TOTAL), counter!(RPC_PACKETS_LOST_TOTAL));
         let (round_trip, mut before) = (histogram!(RPC_ROUND_TRIP_SECONDS), quic.stats().path);
         loop {

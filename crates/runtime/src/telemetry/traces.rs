@@ -204,7 +204,7 @@ impl Sampler {
 
     fn has_room_for_asked(&self) -> bool {
         let second = self.began.elapsed().as_secs() << 32;
-        let counted = self.asked.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |asked| {
+        let counted = self.asked.try_update(Ordering::Relaxed, Ordering::Relaxed, |asked| {
             let of_this_second = if asked >> 32 == second >> 32 { asked & u64::from(u32::MAX) } else { 0 };
             (of_this_second < u64::from(ASKED_PER_SECOND)).then_some(second | (of_this_second + 1))
         });

@@ -42,11 +42,15 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError>
 #[cfg(test)]
 mod tests {
     use std::{
+        assert_matches,
         collections::{BTreeMap, BTreeSet},
         sync::Arc,
     };
 
-    use openraft::{BasicNode, EntryPayload, StoredMembership, testing::log_id};
+    use openraft::{
+        BasicNode, EntryPayload, StoredMembership,
+        raft::{AppendEntriesRequest, VoteRequest, VoteResponse},
+    };
     use tertulia_shard_map::{
         AbortReason, Change, ClusterId, Epoch, Incarnation, Level, MoveId, MovingSlot, NewMove, NewNode, NewStore,
         NodeId, NodeState, OwnerChange, Rev, Slot, SlotCount, StoreId, StoreState, Weight, apply,
@@ -55,7 +59,8 @@ mod tests {
     use super::*;
     use crate::cluster::raft::{
         disk::StoredSnapshot,
-        types::{Entry, SnapshotMeta, State, Vote},
+        rpc::{Appended, Request, Response},
+        types::{Entry, SnapshotMeta, State, Vote, log_id},
     };
 
     const NODE: NodeId = NodeId::new(1);
@@ -92,7 +97,7 @@ mod tests {
 
     fn membership() -> openraft::Membership<u64, BasicNode> {
         let nodes = BTreeMap::from([(1, BasicNode::new("127.0.0.1:7101"))]);
-        openraft::Membership::new(vec![BTreeSet::from([1])], nodes)
+        openraft::Membership::new(vec![BTreeSet::from([1])], nodes).unwrap()
     }
 
     const LOG_ID: &[u8] = b"\x82\xa9leader_id\x82\xa4term\x03\xa7node_id\x01\xa5index\xcd\x01\x02";
@@ -201,20 +206,20 @@ mod tests {
         let meta = SnapshotMeta {
             last_log_id: Some(log_id(3, 1, 258)),
             last_membership: StoredMembership::new(Some(log_id(3, 1, 258)), membership()),
-            snapshot_id: "3-258".to_owned(),
         };
         let snapshot = StoredSnapshot { meta, state: State { map: Some(Arc::new(map)) } };
         let slots = b"\x83\xa5store\x01\xa5owner\x01\xa5epoch\x01".repeat(16);
-        is_stored_as(
-            &snapshot,
-            &[
+        let with_id = |id: &[u8]| {
+            [
                 b"\x01\x82\xa4meta\x83\xablast_log_id",
                 LOG_ID,
                 b"\xaflast_membership\x82\xa6log_id",
                 LOG_ID,
                 b"\xaamembership",
                 MEMBERSHIP,
-                b"\xabsnapshot_id\xa53-258\xa5state\x81\xa3map\x88",
+                b"\xabsnapshot_id",
+                id,
+                b"\xa5state\x81\xa3map\x88",
                 CLUSTER,
                 b"\xa7version\x01\xaaslot_count\x10",
                 b"\xa6stores\x81\x01\x83\xa4name\xa1a\xa6weight\xcd\x03\xe8\xa5state\xa6Active",
@@ -222,8 +227,43 @@ mod tests {
                 b"\xaahome_store\x01\xa5state\xa6Active\xa5slots\xdc\0\x10",
                 &slots,
                 b"\xaeretired_stores\x90\xadretired_nodes\x90",
-            ],
-        );
+            ]
+            .concat()
+        };
+        // Releases up to 0.5.0 write an id, and require the field.
+        is_stored_as(&snapshot, &[&with_id(b"\xa0")]);
+        assert_eq!(decode::<StoredSnapshot>(&with_id(b"\xa53-258")).unwrap(), snapshot);
+    }
+
+    #[test]
+    fn requests_and_answers_keep_the_bytes_that_earlier_releases_exchange() {
+        const VOTE: &[u8] = b"\x82\xa9leader_id\x82\xa4term\x03\xa7node_id\x01\xa9committed\xc3";
+        let (vote, last) = (Vote::new_committed(3, 1), Some(log_id(3, 1, 258)));
+        let answers: [(Response, &[&[u8]]); 4] = [
+            (Response::AppendEntries(Appended::Success), &[b"\xadAppendEntries\xa7Success"]),
+            (Response::AppendEntries(Appended::Conflict), &[b"\xadAppendEntries\xa8Conflict"]),
+            (Response::AppendEntries(Appended::HigherVote(vote)), &[b"\xadAppendEntries\x81\xaaHigherVote", VOTE]),
+            (
+                Response::Vote(VoteResponse::new(vote, last, true)),
+                &[b"\xa4Vote\x83\xa4vote", VOTE, b"\xacvote_granted\xc3\xablast_log_id", LOG_ID],
+            ),
+        ];
+        for (answer, golden) in answers {
+            is_stored_as(&answer, &[b"\x01\x81", &golden.concat()]);
+        }
+
+        let append = AppendEntriesRequest { vote, prev_log_id: last, entries: vec![], leader_commit: None };
+        let golden: [&[u8]; 5] = [
+            b"\x01\x81\xadAppendEntries\x84\xa4vote",
+            VOTE,
+            b"\xabprev_log_id",
+            LOG_ID,
+            b"\xa7entries\x90\xadleader_commit\xc0",
+        ];
+        assert_eq!(encode(&Request::AppendEntries(append)).unwrap(), golden.concat());
+
+        let asked = decode(&[b"\x01\x81\xa4Vote\x82\xa4vote", VOTE, b"\xablast_log_id", LOG_ID].concat()).unwrap();
+        assert_matches!(&asked, Request::Vote(request) if *request == VoteRequest::new(vote, last));
     }
 
     #[test]
@@ -260,12 +300,12 @@ mod tests {
         let bytes = encode(&("slot", 7_u64)).unwrap();
         assert_eq!(decode::<(String, u64)>(&bytes).unwrap(), ("slot".to_owned(), 7));
 
-        assert!(matches!(decode::<(String, u64)>(&[]), Err(CodecError::Empty)));
-        assert!(matches!(decode::<(String, u64)>(&bytes[..bytes.len() - 1]), Err(CodecError::Malformed(_))));
+        assert_matches!(decode::<(String, u64)>(&[]), Err(CodecError::Empty));
+        assert_matches!(decode::<(String, u64)>(&bytes[..bytes.len() - 1]), Err(CodecError::Malformed(_)));
 
         let mut padded = bytes.clone();
         padded.push(0);
-        assert!(matches!(decode::<(String, u64)>(&padded), Err(CodecError::Trailing { count: 1 })));
+        assert_matches!(decode::<(String, u64)>(&padded), Err(CodecError::Trailing { count: 1 }));
 
         let mut foreign = bytes;
         foreign[0] = 9;

@@ -10,7 +10,7 @@
 //! - The file records its format, node and level. It does not open for another node, or for a release that lacks the
 //!   level.
 
-use std::{path::Path, sync::Arc};
+use std::{io, path::Path, sync::Arc};
 
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -57,6 +57,13 @@ pub(super) enum DiskError {
 impl<E: Into<redb::Error>> From<E> for DiskError {
     fn from(error: E) -> Self {
         Self::Database(error.into())
+    }
+}
+
+/// openraft takes failures of its storage as I/O errors.
+impl From<DiskError> for io::Error {
+    fn from(error: DiskError) -> Self {
+        Self::other(format!("{:#}", anyhow::Error::new(error)))
     }
 }
 

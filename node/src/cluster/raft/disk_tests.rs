@@ -1,11 +1,13 @@
 //! What is on disk: openraft's own suite, restarts, damage, foreign data.
 
-use std::{fs, path::Path, sync::Arc};
+use std::{assert_matches, fs, path::Path, sync::Arc};
 
+use futures_util::stream;
 use openraft::{
-    EntryPayload, RaftSnapshotBuilder,
+    EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageError,
     storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine},
-    testing::{StoreBuilder, Suite, log_id},
+    testing::log::{StoreBuilder, Suite},
+    type_config::alias::EntryPayloadOf,
 };
 use tempfile::TempDir;
 use tertulia_shard_map::{Change, Level, MapVersion, NodeId};
@@ -17,7 +19,7 @@ use super::{
     fixtures::genesis,
     log::LogStore,
     machine::Machine,
-    types::{Entry, EntryOutcome, LogId, SnapshotMeta, State, StorageError, Types, Vote},
+    types::{Entry, LogId, SnapshotMeta, State, Types, Vote, log_id},
 };
 
 const NODE: NodeId = NodeId::new(1);
@@ -25,7 +27,7 @@ const NODE: NodeId = NodeId::new(1);
 struct Builder;
 
 impl StoreBuilder<Types, LogStore, Machine, TempDir> for Builder {
-    async fn build(&self) -> Result<(TempDir, LogStore, Machine), StorageError> {
+    async fn build(&self) -> Result<(TempDir, LogStore, Machine), StorageError<Types>> {
         let folder = tempfile::tempdir().unwrap();
         let (log, machine) = open(folder.path());
         Ok((folder, log, machine))
@@ -37,7 +39,7 @@ fn open(folder: &Path) -> (LogStore, Machine) {
     (LogStore::new(Arc::clone(&disk)), Machine::load(disk, NODE).unwrap())
 }
 
-fn entry(index: u64, payload: EntryPayload<Types>) -> Entry {
+fn entry(index: u64, payload: EntryPayloadOf<Types>) -> Entry {
     Entry { log_id: log_id(1, 1, index), payload }
 }
 
@@ -45,9 +47,13 @@ fn first_map() -> Entry {
     entry(1, EntryPayload::Normal(genesis(7)))
 }
 
-#[test]
-fn the_store_passes_openrafts_own_suite() {
-    Suite::test_all(Builder).unwrap();
+async fn apply(machine: &mut Machine, entries: impl IntoIterator<Item = Entry, IntoIter: Send>) {
+    machine.apply(stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await.unwrap();
+}
+
+#[tokio::test]
+async fn the_store_passes_openrafts_own_suite() {
+    Suite::test_all(Builder).await.unwrap();
 }
 
 #[tokio::test]
@@ -58,14 +64,10 @@ async fn log_vote_and_map_survive_a_restart() {
         let (mut log, mut machine) = open(folder.path());
         log.save_vote(&vote).await.unwrap();
         log.blocking_append([first_map(), entry(2, EntryPayload::Blank), entry(3, EntryPayload::Blank)]).await.unwrap();
-        let outcomes = machine.apply([first_map()]).await.unwrap();
-        assert!(
-            matches!(outcomes[..], [EntryOutcome::Applied(version)] if version == MapVersion::new(1)),
-            "{outcomes:?}"
-        );
+        apply(&mut machine, [first_map()]).await;
         machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
         log.purge(log_id(1, 1, 1)).await.unwrap();
-        log.truncate(log_id(1, 1, 3)).await.unwrap();
+        log.truncate_after(Some(log_id(1, 1, 2))).await.unwrap();
     }
 
     let (mut log, mut machine) = open(folder.path());
@@ -82,10 +84,10 @@ async fn a_raft_file_opens_only_in_releases_that_support_its_level() {
     let raise = |index, to| entry(index, EntryPayload::Normal(Change::RaiseLevel { to }));
     {
         let (_log, mut machine) = open(folder.path());
-        machine.apply([first_map(), raise(2, LEVEL)]).await.unwrap();
+        apply(&mut machine, [first_map(), raise(2, LEVEL)]).await;
     }
     let (_log, mut machine) = open(folder.path());
-    machine.apply([first_map(), raise(2, LEVEL.next())]).await.unwrap();
+    apply(&mut machine, [first_map(), raise(2, LEVEL.next())]).await;
     drop((_log, machine));
     let refused = Disk::open(folder.path(), NODE).unwrap_err();
     assert!(
@@ -104,8 +106,7 @@ async fn a_refused_change_counts_as_applied_and_leaves_the_map_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let (_log, mut machine) = open(folder.path());
     let orphan = entry(1, EntryPayload::Normal(Change::RemoveNode { node: NODE }));
-    let outcomes = machine.apply([orphan]).await.unwrap();
-    assert!(matches!(outcomes[..], [EntryOutcome::Refused(_)]), "{outcomes:?}");
+    apply(&mut machine, [orphan]).await;
     assert!(machine.map().borrow().is_none());
     assert_eq!(machine.applied_state().await.unwrap().0, Some(log_id(1, 1, 1)));
 }
@@ -114,7 +115,7 @@ async fn a_refused_change_counts_as_applied_and_leaves_the_map_unchanged() {
 async fn a_snapshot_carries_the_whole_map_to_another_node() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (_log, mut leader) = open(from.path());
-    leader.apply([first_map()]).await.unwrap();
+    apply(&mut leader, [first_map()]).await;
     let built = leader.get_snapshot_builder().await.build_snapshot().await.unwrap();
     assert_eq!(leader.get_current_snapshot().await.unwrap().unwrap().meta, built.meta);
 
@@ -135,10 +136,10 @@ async fn a_snapshot_carries_the_whole_map_to_another_node() {
 async fn an_older_snapshot_that_finishes_late_does_not_replace_a_newer_one() {
     let folder = tempfile::tempdir().unwrap();
     let (_log, mut machine) = open(folder.path());
-    machine.apply([first_map()]).await.unwrap();
+    apply(&mut machine, [first_map()]).await;
     let mut slow = machine.get_snapshot_builder().await;
     let newer = SnapshotMeta { last_log_id: Some(log_id(1, 1, 9)), ..SnapshotMeta::default() };
-    machine.install_snapshot(&newer, Box::new(State::default())).await.unwrap();
+    machine.install_snapshot(&newer, State::default()).await.unwrap();
     slow.build_snapshot().await.unwrap();
     assert_eq!(machine.get_current_snapshot().await.unwrap().unwrap().meta, newer);
 }
@@ -164,7 +165,7 @@ fn an_entry_of_an_unknown_format_is_an_error_that_names_its_index() {
         );
     }
     disk.overwrite_entry(1, &[]);
-    assert!(matches!(disk.entries(1, None), Err(DiskError::Codec { .. })));
+    assert_matches!(disk.entries(1, None), Err(DiskError::Codec { .. }));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use openraft::{EntryPayload, raft::AppendEntriesRequest, testing::log_id};
+use openraft::{EntryPayload, raft::AppendEntriesRequest};
 use tertulia_shard_map::{Change, Incarnation, Level, NodeId, NodeState, ShardMap, Weight, apply};
 
 use super::{
@@ -10,7 +10,7 @@ use super::{
     disk::StoredSnapshot,
     fixtures::genesis,
     rpc::Request,
-    types::{Entry, SnapshotMeta, State, Vote},
+    types::{Entry, SnapshotMeta, State, Vote, log_id},
 };
 
 fn changes() -> Vec<Change> {

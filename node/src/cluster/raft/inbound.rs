@@ -5,7 +5,8 @@ use tertulia_shard_map::NodeId;
 
 use super::{
     Raft, codec,
-    rpc::{Request, Response},
+    machine::Machine,
+    rpc::{Appended, Request, Response},
     types::{RaftNodeId, Snapshot},
 };
 
@@ -20,8 +21,8 @@ impl Raft {
                 return reply(encode(&Response::Failed("cannot read the request".to_owned())));
             }
         };
-        if request.sender() != Some(RaftNodeId::from(from.get())) {
-            tracing::warn!(%from, claimed = ?request.sender(), "refused a raft request made in another node's name");
+        if request.sender() != RaftNodeId::from(from.get()) {
+            tracing::warn!(%from, claimed = request.sender(), "refused a raft request made in another node's name");
             return reply(encode(&Response::Failed(
                 "the sender named in the request does not match the connection's node".to_owned(),
             )));
@@ -34,15 +35,15 @@ impl Raft {
     }
 }
 
-async fn answer(raft: &openraft::Raft<super::Types>, request: Request) -> Response {
+async fn answer(raft: &openraft::Raft<super::Types, Machine>, request: Request) -> Response {
     let failed = |error: &dyn std::error::Error| Response::Failed(error.to_string());
     match request {
         Request::AppendEntries(request) => {
-            raft.append_entries(request).await.map_or_else(|e| failed(&e), Response::AppendEntries)
+            raft.append_entries(request).await.map(Appended::of).map_or_else(|e| failed(&e), Response::AppendEntries)
         }
         Request::Vote(request) => raft.vote(request).await.map_or_else(|e| failed(&e), Response::Vote),
         Request::Snapshot { vote, snapshot } => {
-            let snapshot = Snapshot { meta: snapshot.meta, snapshot: Box::new(snapshot.state) };
+            let snapshot = Snapshot { meta: snapshot.meta, snapshot: snapshot.state };
             raft.install_full_snapshot(vote, snapshot).await.map_or_else(|e| failed(&e), Response::Snapshot)
         }
     }

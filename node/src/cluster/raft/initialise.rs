@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use openraft::{
     BasicNode,
-    error::{InitializeError, RaftError},
+    errors::{InitializeError, RaftError},
 };
 use tertulia_shard_map::{Change, ChangeRefused, ClusterId, NodeId, apply};
 use tokio::time::timeout;
@@ -38,6 +38,9 @@ impl Raft {
             // `NotAllowed` means that this node already has a log. It may still lack the map, so continue.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
             Err(RaftError::APIError(InitializeError::NotInMembers(_))) => return Err(ProposeError::NotAMember),
+            Err(RaftError::APIError(InitializeError::InvalidMembership(error))) => {
+                return Err(ProposeError::Membership(error.to_string()));
+            }
             Err(RaftError::Fatal(_)) => return Err(ProposeError::Stopped),
         }
         match self.propose_anywhere(genesis, FIRST_MAP_TIMEOUT).await {

@@ -3,9 +3,13 @@
 //! The state lives in memory. At a start it is the last snapshot on disk, and openraft applies the committed rest of
 //! the log again; so every snapshot is durable before openraft may forget the log behind it.
 
-use std::sync::Arc;
+use std::{io, sync::Arc};
 
-use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError, storage::RaftStateMachine};
+use futures_util::{Stream, TryStreamExt};
+use openraft::{
+    EntryPayload, OptionalSend, RaftSnapshotBuilder,
+    storage::{EntryResponder, RaftStateMachine},
+};
 use tertulia_runtime::clock;
 use tertulia_shard_map::{Change, NodeId, ShardMap, apply};
 use tokio::sync::watch;
@@ -13,7 +17,7 @@ use tokio::sync::watch;
 use super::{
     disk::{Disk, DiskError, StoredSnapshot},
     history::{AppliedChange, History},
-    types::{Entry, EntryOutcome, LogId, Membership, Snapshot, SnapshotMeta, State, StorageError, Types},
+    types::{EntryOutcome, LogId, Membership, Snapshot, SnapshotMeta, State, Types},
 };
 use crate::cluster::map_event::MapEvent;
 
@@ -89,14 +93,13 @@ impl Machine {
 
     /// Persists a raised level before the map is published, so that an older release cannot start on data written at
     /// that level.
-    async fn save_level(&self) -> Result<(), StorageError> {
+    async fn save_level(&self) -> io::Result<()> {
         let level = |map: &Option<Arc<ShardMap>>| map.as_ref().map(|map| map.level()).unwrap_or_default();
         let (before, now) = (level(&self.published.borrow()), level(&self.applied.state.map));
         if now <= before {
             return Ok(());
         }
-        let saved = self.disk.run(move |disk| disk.save_level(now)).await;
-        Ok(saved.map_err(|error| StorageIOError::write(AnyError::new(&error)))?)
+        Ok(self.disk.run(move |disk| disk.save_level(now)).await?)
     }
 
     fn publish(&self) {
@@ -112,54 +115,54 @@ impl Machine {
 }
 
 impl RaftStateMachine<Types> for Machine {
+    type SnapshotData = State;
     type SnapshotBuilder = SnapshotBuilder;
 
-    async fn applied_state(&mut self) -> Result<(Option<LogId>, Membership), StorageError> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, Membership)> {
         Ok((self.applied.last, self.applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<EntryOutcome>, StorageError>
+    /// Answers the proposers last, so that each finds its change in the published map.
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + OptionalSend,
     {
-        let mut outcomes = Vec::new();
-        for entry in entries {
+        let mut answers = Vec::new();
+        while let Some((entry, proposer)) = entries.try_next().await? {
             self.applied.last = Some(entry.log_id);
-            outcomes.push(match entry.payload {
+            let outcome = match entry.payload {
                 EntryPayload::Blank => EntryOutcome::NoChange,
                 EntryPayload::Normal(change) => self.apply_change(entry.log_id.index, &change),
                 EntryPayload::Membership(membership) => {
                     self.applied.membership = Membership::new(Some(entry.log_id), membership);
                     EntryOutcome::NoChange
                 }
-            });
+            };
+            answers.extend(proposer.map(|proposer| (proposer, outcome)));
         }
         self.save_level().await?;
         self.publish();
-        Ok(outcomes)
+        for (proposer, outcome) in answers {
+            proposer.send(outcome);
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         SnapshotBuilder { disk: Arc::clone(&self.disk), applied: self.applied.clone() }
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<State>, StorageError> {
-        Ok(Box::default())
-    }
-
-    async fn install_snapshot(&mut self, meta: &SnapshotMeta, state: Box<State>) -> Result<(), StorageError> {
-        let StoredSnapshot { meta, state } = save(&self.disk, meta.clone(), *state).await?;
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta, state: State) -> io::Result<()> {
+        let StoredSnapshot { meta, state } = save(&self.disk, meta.clone(), state).await?;
         self.applied = Applied { last: meta.last_log_id, membership: meta.last_membership, state };
         self.save_level().await?;
         self.publish();
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
-        let stored = self.disk.run(Disk::snapshot).await;
-        let stored = stored.map_err(|e| StorageIOError::read_snapshot(None, AnyError::new(&e)))?;
-        Ok(stored.map(|StoredSnapshot { meta, state }| Snapshot { meta, snapshot: Box::new(state) }))
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
+        let stored = self.disk.run(Disk::snapshot).await?;
+        Ok(stored.map(|StoredSnapshot { meta, state }| Snapshot { meta, snapshot: state }))
     }
 }
 
@@ -171,21 +174,17 @@ pub(super) struct SnapshotBuilder {
 }
 
 impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
-    async fn build_snapshot(&mut self) -> Result<Snapshot, StorageError> {
+    type SnapshotData = State;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let Applied { last, membership, state } = self.applied.clone();
-        let snapshot_id = match last {
-            Some(last) => format!("{}-{}", last.leader_id, last.index),
-            None => "empty".to_owned(),
-        };
-        let meta = SnapshotMeta { last_log_id: last, last_membership: membership, snapshot_id };
+        let meta = SnapshotMeta { last_log_id: last, last_membership: membership };
         let StoredSnapshot { meta, state } = save(&self.disk, meta, state).await?;
-        Ok(Snapshot { meta, snapshot: Box::new(state) })
+        Ok(Snapshot { meta, snapshot: state })
     }
 }
 
-async fn save(disk: &Arc<Disk>, meta: SnapshotMeta, state: State) -> Result<StoredSnapshot, StorageError> {
-    let signature = meta.signature();
+async fn save(disk: &Arc<Disk>, meta: SnapshotMeta, state: State) -> io::Result<StoredSnapshot> {
     let snapshot = StoredSnapshot { meta, state };
-    let saved = disk.run(move |disk| disk.save_snapshot(&snapshot).map(|()| snapshot)).await;
-    Ok(saved.map_err(|e| StorageIOError::write_snapshot(Some(signature), AnyError::new(&e)))?)
+    Ok(disk.run(move |disk| disk.save_snapshot(&snapshot).map(|()| snapshot)).await?)
 }

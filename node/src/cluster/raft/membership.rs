@@ -2,13 +2,10 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use openraft::{
-    BasicNode, ChangeMembers,
-    error::{ClientWriteError, RaftError},
-};
+use openraft::{BasicNode, ChangeMembers, rt::WatchReceiver};
 use tertulia_shard_map::{MAX_VOTERS, NodeId, RaftMembers};
 use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
-use tokio::{sync::MutexGuard, time::timeout};
+use tokio::sync::MutexGuard;
 
 use super::{
     ProposeError, Raft,
@@ -20,8 +17,6 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// A member that lags by at most this many entries counts as caught up.
 const BEHIND_MAX: u64 = 16;
-
-type WriteError = RaftError<RaftNodeId, ClientWriteError<RaftNodeId, BasicNode>>;
 
 /// Whether removed voters stay as learners or leave the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,9 +37,8 @@ impl Raft {
             MembershipChange::Add { node, address } => {
                 // Add the node as a learner first. A voter without the log would raise the quorum without helping to
                 // reach it.
-                let learns = self.inner.raft.add_learner(node.get().into(), BasicNode::new(address), true);
-                let learned = timeout(CATCH_UP_TIMEOUT, learns).await.map_err(|_| ProposeError::Timeout)?;
-                learned.map_err(|error| self.membership_error(error))?;
+                let learn = || self.inner.raft.add_learner(node.get().into(), BasicNode::new(&address), true);
+                self.write(CATCH_UP_TIMEOUT, learn).await?;
                 let voters = self.members().map_or(0, |(members, _)| members.voters.len());
                 if voters >= MAX_VOTERS && self.level() >= TOPOLOGY {
                     return Ok(());
@@ -68,13 +62,13 @@ impl Raft {
     /// The members, with `lost` left empty, and whether a change of voters is in progress. `None` unless this node
     /// leads.
     pub fn members(&self) -> Option<(RaftMembers, bool)> {
-        let metrics = self.inner.raft.metrics().borrow().clone();
+        let metrics = self.inner.raft.metrics().borrow_watched().clone();
         let (membership, last) = (metrics.membership_config.membership(), metrics.last_log_index?);
         let has_log = |matched: &Option<LogId>| matched.is_some_and(|it| it.index + BEHIND_MAX >= last);
         let members = RaftMembers {
             leader: node_id(metrics.id),
             voters: membership.voter_ids().map(node_id).collect(),
-            learners: membership.learner_ids().map(node_id).collect(),
+            learners: membership.non_write_voter_ids().map(node_id).collect(),
             ready: metrics
                 .replication
                 .as_ref()?
@@ -106,18 +100,7 @@ impl Raft {
         change: ChangeMembers<RaftNodeId, BasicNode>,
         former: Former,
     ) -> Result<(), ProposeError> {
-        let changes = self.inner.raft.change_membership(change, former == Former::Learn);
-        let changed = timeout(CHANGE_TIMEOUT, changes).await.map_err(|_| ProposeError::Timeout)?;
-        changed.map(drop).map_err(|error| self.membership_error(error))
-    }
-
-    fn membership_error(&self, error: WriteError) -> ProposeError {
-        match error {
-            RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => self.not_leader(forward.leader_id),
-            RaftError::APIError(ClientWriteError::ChangeMembershipError(error)) => {
-                ProposeError::Membership(error.to_string())
-            }
-            RaftError::Fatal(_) => ProposeError::Stopped,
-        }
+        let attempt = || self.inner.raft.change_membership(change.clone(), former == Former::Learn);
+        self.write(CHANGE_TIMEOUT, attempt).await.map(drop)
     }
 }

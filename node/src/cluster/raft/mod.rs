@@ -48,7 +48,7 @@ use std::{
 };
 
 use anyhow::Context;
-use openraft::SnapshotPolicy;
+use openraft::{Instant as _, SnapshotPolicy, rt::WatchReceiver};
 use tertulia_runtime::{
     rpc::CallOptions,
     tasks::{Supervisor, TaskSpec},
@@ -78,8 +78,9 @@ const ENTRIES_KEPT_BEHIND_SNAPSHOT: u64 = 500;
 const REQUEST_ENTRIES_MAX: u64 = 256;
 /// The timeout for sending, storing and installing a snapshot.
 const SNAPSHOT_TIMEOUT_MS: u64 = 5000;
-/// After this many election timeouts without a leader, a node assumes that it cannot reach a majority.
-const LEADERLESS_ELECTIONS: u32 = 4;
+/// After this many election timeouts without a leader, a node assumes that it cannot reach a majority. Up to two of
+/// them pass before an election begins.
+const LEADERLESS_ELECTIONS: u32 = 6;
 /// How long [`Raft::shutdown`] waits for openraft's tasks to let go of the disk.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(2);
@@ -102,11 +103,11 @@ pub struct Raft {
 }
 
 struct Inner {
-    raft: openraft::Raft<Types>,
+    raft: openraft::Raft<Types, Machine>,
     map: watch::Receiver<Option<Arc<ShardMap>>>,
     leadership: watch::Receiver<Leadership>,
     /// When there last was a leader with a majority behind it.
-    led: watch::Receiver<Option<Instant>>,
+    led: watch::Receiver<status::LedAt>,
     leaderless_max: Duration,
     /// Keeps both channels open, so that a Raft failure is reported by Raft's own task, not by each task that watches
     /// them.
@@ -204,7 +205,7 @@ impl Raft {
 
     /// Sends a heartbeat to the other voters in the background, with `within` as its timeout.
     pub fn beat(&self, heartbeat: &Call, within: Duration) {
-        let own = NodeId::new(self.inner.raft.metrics().borrow().id as u32);
+        let own = NodeId::new(self.inner.raft.metrics().borrow_watched().id as u32);
         for (node, member) in self.status().members {
             if node != own && member.voting == Voting::Voter {
                 let (client, heartbeat) = (self.inner.peers.client(node, &member.address), heartbeat.clone());
@@ -215,7 +216,7 @@ impl Raft {
     }
 
     pub fn status(&self) -> RaftStatus {
-        let mut status = RaftStatus::of(&self.inner.raft.metrics().borrow());
+        let mut status = RaftStatus::of(&self.inner.raft.metrics().borrow_watched());
         for (node, member) in &mut status.members {
             if let Some(address) = self.inner.peers.moved_to(*node) {
                 member.address = address;
@@ -227,7 +228,7 @@ impl Raft {
     /// Whether this node votes, and so hears the others' heartbeats.
     pub fn votes(&self) -> bool {
         let metrics = self.inner.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         metrics.membership_config.membership().voter_ids().any(|id| id == metrics.id)
     }
 
@@ -284,6 +285,8 @@ fn settings(config: &RaftConfig) -> anyhow::Result<openraft::Config> {
         max_payload_entries: REQUEST_ENTRIES_MAX,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(SNAPSHOT_EVERY_ENTRIES),
         max_in_snapshot_log_to_keep: ENTRIES_KEPT_BEHIND_SNAPSHOT,
+        // Otherwise a restarted leader stands for election at once, which can unseat its healthy successor.
+        enable_leader_restore: Some(false),
         ..openraft::Config::default()
     };
     settings.validate().context("invalid Raft timing settings")

@@ -4,10 +4,10 @@ use std::{error::Error, future::Future, iter, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use openraft::{
-    AnyError, BasicNode, RaftNetwork, RaftNetworkFactory, Vote,
-    error::{Fatal, NetworkError, ReplicationClosed, StreamingError, Timeout, Unreachable},
+    BasicNode, RaftNetworkFactory, RaftNetworkV2,
+    errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable},
     network::{Backoff, RPCOption, RPCTypes},
-    raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse},
+    raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse},
 };
 use tertulia_runtime::rpc::{CallError, CallOptions, Client};
 use tertulia_shard_map::NodeId;
@@ -17,42 +17,15 @@ use super::{
     codec,
     disk::StoredSnapshot,
     peers::Peers,
-    rpc::{Request, Response, RpcError},
-    types::{RaftNodeId, Snapshot, Types, node_id},
+    rpc::{Request, Response},
+    types::{RaftNodeId, Snapshot, State, Types, Vote, node_id},
 };
 
 /// Pause before trying again a member that cannot be reached.
 const UNREACHABLE_BACKOFF: Duration = Duration::from_millis(100);
 
-/// Why a request has no response, in openraft's terms.
-enum RequestError {
-    /// Try again now.
-    Timeout(Timeout<RaftNodeId>),
-    /// Try again now.
-    Network(NetworkError),
-    /// Try again after [`UNREACHABLE_BACKOFF`].
-    Unreachable(Unreachable),
-}
-
-impl From<RequestError> for RpcError {
-    fn from(error: RequestError) -> Self {
-        match error {
-            RequestError::Timeout(error) => error.into(),
-            RequestError::Network(error) => error.into(),
-            RequestError::Unreachable(error) => error.into(),
-        }
-    }
-}
-
-impl From<RequestError> for StreamingError<Types, Fatal<RaftNodeId>> {
-    fn from(error: RequestError) -> Self {
-        match error {
-            RequestError::Timeout(error) => error.into(),
-            RequestError::Network(error) => error.into(),
-            RequestError::Unreachable(error) => error.into(),
-        }
-    }
-}
+/// Why a request has no response. openraft tries again at once, or for `Unreachable` after [`UNREACHABLE_BACKOFF`].
+type RequestError = RPCError<Types>;
 
 pub(super) struct Network {
     node: NodeId,
@@ -109,45 +82,48 @@ fn unreachable(error: &(impl Error + 'static)) -> RequestError {
 }
 
 fn failed(reason: impl ToString) -> RequestError {
-    RequestError::Unreachable(AnyError::error(reason).into())
+    RequestError::Unreachable(Unreachable::from_string(reason))
 }
 
 fn unexpected() -> RequestError {
     failed("unexpected Raft response type for this request")
 }
 
-impl RaftNetwork<Types> for Peer {
+impl RaftNetworkV2<Types> for Peer {
+    type SnapshotData = State;
+
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<RaftNodeId>, RpcError> {
+    ) -> Result<AppendResult<Types>, RequestError> {
+        let (before, last) = (request.prev_log_id, request.last_log_id());
         let request = Request::AppendEntries(request);
         match self.ask(RPCTypes::AppendEntries, &request, option.hard_ttl()).await? {
-            Response::AppendEntries(response) => Ok(response),
-            _ => Err(unexpected().into()),
+            Response::AppendEntries(appended) => appended.into_result(before, last).ok_or_else(unexpected),
+            _ => Err(unexpected()),
         }
     }
 
     async fn vote(
         &mut self,
-        request: VoteRequest<RaftNodeId>,
+        request: VoteRequest<Types>,
         option: RPCOption,
-    ) -> Result<VoteResponse<RaftNodeId>, RpcError> {
+    ) -> Result<VoteResponse<Types>, RequestError> {
         match self.ask(RPCTypes::Vote, &Request::Vote(request), option.hard_ttl()).await? {
             Response::Vote(response) => Ok(response),
-            _ => Err(unexpected().into()),
+            _ => Err(unexpected()),
         }
     }
 
     async fn full_snapshot(
         &mut self,
-        vote: Vote<RaftNodeId>,
+        vote: Vote,
         snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         option: RPCOption,
-    ) -> Result<SnapshotResponse<RaftNodeId>, StreamingError<Types, Fatal<RaftNodeId>>> {
-        let snapshot = StoredSnapshot { meta: snapshot.meta, state: *snapshot.snapshot };
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        let snapshot = StoredSnapshot { meta: snapshot.meta, state: snapshot.snapshot };
         let request = Request::Snapshot { vote, snapshot };
         let response = tokio::select! {
             closed = cancel => return Err(closed.into()),
@@ -159,7 +135,7 @@ impl RaftNetwork<Types> for Peer {
         }
     }
 
-    fn backoff(&self) -> Backoff {
-        Backoff::new(iter::repeat(UNREACHABLE_BACKOFF))
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(iter::repeat(UNREACHABLE_BACKOFF)))
     }
 }

@@ -2,7 +2,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use openraft::error::{CheckIsLeaderError, ClientWriteError, RaftError};
+use openraft::{
+    ReadPolicy,
+    errors::{ChangeMembershipError, ClientWriteError, ForwardReason, LinearizableReadError, RaftError},
+    raft::ClientWriteResponse,
+    rt::WatchReceiver,
+};
 use tertulia_runtime::rpc::{CallError, CallOptions};
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, NodeId, ShardMap};
 use tertulia_wire::cluster::{Refusal, TOPOLOGY};
@@ -10,13 +15,15 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
     Leadership, Raft,
-    types::{EntryOutcome, RaftNodeId, node_id},
+    types::{EntryOutcome, RaftNodeId, Types, node_id},
 };
 
 /// How long a leader waits for a quorum before it says that the outcome is unknown.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause before asking for a leader again.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+type Written = Result<ClientWriteResponse<Types>, RaftError<Types, ClientWriteError<Types>>>;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
@@ -65,20 +72,47 @@ impl Raft {
         if matches!(change, Change::Topology(_)) && self.level() < TOPOLOGY {
             return Err(ProposeError::Refused(ChangeRefused::LevelTooLow(TOPOLOGY)));
         }
-        let written = timeout(COMMIT_TIMEOUT, self.inner.raft.client_write(change)).await;
-        match written.map_err(|_| ProposeError::Timeout)? {
-            Ok(response) => match response.data {
-                EntryOutcome::Applied(version) => Ok(version),
-                EntryOutcome::Refused(refused) => Err(ProposeError::Refused(refused)),
-                EntryOutcome::NoChange => unreachable!("an entry that carries a change has another outcome"),
-            },
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Err(self.not_leader(forward.leader_id))
+        match self.write(COMMIT_TIMEOUT, || self.inner.raft.client_write(change.clone())).await? {
+            EntryOutcome::Applied(version) => Ok(version),
+            EntryOutcome::Refused(refused) => Err(ProposeError::Refused(refused)),
+            EntryOutcome::NoChange => unreachable!("an entry that carries a change has another outcome"),
+        }
+    }
+
+    /// Makes a write to the log. A leader takes none until a majority has answered it lately, and no change of members
+    /// until it has committed an entry of its own term. Then the attempt is repeated, for up to `within`.
+    pub(super) async fn write<F: Future<Output = Written>>(
+        &self,
+        within: Duration,
+        attempt: impl Fn() -> F,
+    ) -> Result<EntryOutcome, ProposeError> {
+        let attempts = async {
+            loop {
+                match attempt().await {
+                    Ok(response) => return Ok(response.data),
+                    Err(RaftError::Fatal(_)) => return Err(ProposeError::Stopped),
+                    Err(RaftError::APIError(error)) => match self.final_error(error) {
+                        Some(error) => return Err(error),
+                        None => sleep(RETRY_INTERVAL).await,
+                    },
+                }
             }
-            Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(_))) => {
-                unreachable!("an entry that carries a change does not touch the membership")
+        };
+        timeout(within, attempts).await.map_err(|_| ProposeError::Timeout)?
+    }
+
+    /// `None` if nothing was written and this node may take the write soon.
+    fn final_error(&self, error: ClientWriteError<Types>) -> Option<ProposeError> {
+        match error {
+            ClientWriteError::ForwardToLeader(forward) if forward.reason == ForwardReason::LeaseExpired => None,
+            ClientWriteError::ChangeMembershipError(ChangeMembershipError::UncommittedLeaderLog(_)) => None,
+            ClientWriteError::ForwardToLeader(forward) | ClientWriteError::LogEntryDiscarded(forward) => {
+                Some(self.not_leader(forward.leader_id))
             }
-            Err(RaftError::Fatal(_)) => Err(ProposeError::Stopped),
+            // Only a change of members has preconditions.
+            ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
+                Some(ProposeError::Membership(error.to_string()))
+            }
         }
     }
 
@@ -122,14 +156,14 @@ impl Raft {
     pub async fn read_linearizable(&self) -> Result<Option<Arc<ShardMap>>, ProposeError> {
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         loop {
-            let confirmed = timeout_at(deadline, self.inner.raft.ensure_linearizable()).await;
+            let confirmed = timeout_at(deadline, self.inner.raft.ensure_linearizable(ReadPolicy::ReadIndex)).await;
             match confirmed.map_err(|_| ProposeError::Timeout)? {
                 Ok(_) => return Ok(self.inner.map.borrow().clone()),
-                Err(RaftError::APIError(CheckIsLeaderError::ForwardToLeader(forward))) => {
+                Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
                     return Err(self.not_leader(forward.leader_id));
                 }
                 // Retry, because followers that have just restarted will soon answer again.
-                Err(RaftError::APIError(CheckIsLeaderError::QuorumNotEnough(_))) => sleep(RETRY_INTERVAL).await,
+                Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => sleep(RETRY_INTERVAL).await,
                 Err(RaftError::Fatal(_)) => return Err(ProposeError::Stopped),
             }
         }
@@ -152,8 +186,9 @@ impl Raft {
         }
     }
 
-    pub(super) fn not_leader(&self, leader: Option<RaftNodeId>) -> ProposeError {
-        let is_member = self.inner.raft.metrics().borrow().membership_config.membership().nodes().next().is_some();
+    fn not_leader(&self, leader: Option<RaftNodeId>) -> ProposeError {
+        let is_member =
+            self.inner.raft.metrics().borrow_watched().membership_config.membership().nodes().next().is_some();
         if is_member { ProposeError::NotLeader { leader: leader.map(node_id) } } else { ProposeError::NotInitialised }
     }
 }

@@ -8,13 +8,13 @@ use std::{
     sync::Arc,
 };
 
-use openraft::{BasicNode, CommittedLeaderId};
+use openraft::BasicNode;
 use tertulia_shard_map::MAX_VOTERS;
 use tertulia_wire::cluster::RecoveredState;
 
 use super::{
     ProposeError, Raft,
-    types::{LogId, Membership, RaftNodeId, Snapshot, SnapshotMeta, State, Vote},
+    types::{Membership, RaftNodeId, Snapshot, SnapshotMeta, State, Vote, log_id},
 };
 
 /// Added to the term and index, so that they exceed any that a surviving node has reached since the recovery was
@@ -30,10 +30,11 @@ impl Raft {
         let nodes: BTreeMap<RaftNodeId, BasicNode> =
             map.nodes().map(|(id, node)| (id.get().into(), BasicNode::new(&node.address))).collect();
         let voters: BTreeSet<RaftNodeId> = nodes.keys().copied().take(MAX_VOTERS).collect();
-        let last_log_id = Some(LogId::new(CommittedLeaderId::new(term, NOBODY), index));
-        let last_membership = Membership::new(last_log_id, openraft::Membership::new(vec![voters], nodes));
-        let meta = SnapshotMeta { last_log_id, last_membership, snapshot_id: format!("recovered-{term}-{index}") };
-        let snapshot = Snapshot { meta, snapshot: Box::new(State { map: Some(Arc::new(map)) }) };
+        let last_log_id = Some(log_id(term, NOBODY, index));
+        let members = openraft::Membership::new(vec![voters], nodes).expect("each voter is one of the nodes");
+        let last_membership = Membership::new(last_log_id, members);
+        let meta = SnapshotMeta { last_log_id, last_membership };
+        let snapshot = Snapshot { meta, snapshot: State { map: Some(Arc::new(map)) } };
         let installed = self.inner.raft.install_full_snapshot(Vote::new_committed(term, NOBODY), snapshot).await;
         installed.map(drop).map_err(|_| ProposeError::Stopped)
     }

@@ -1,16 +1,22 @@
 //! Converts openraft's status to our own types.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 use anyhow::bail;
-use openraft::{BasicNode, RaftMetrics, ServerState, error::Fatal};
+use openraft::{
+    RaftMetrics, ServerState,
+    errors::Fatal,
+    rt::WatchReceiver,
+    type_config::alias::{InstantOf, WatchReceiverOf},
+};
 use tertulia_shard_map::NodeId;
 use tertulia_wire::cluster::RaftMember;
-use tokio::{sync::watch, time::Instant};
+use tokio::sync::watch;
 
-use super::types::{RaftNodeId, node_id};
+use super::types::{RaftNodeId, Types, node_id};
 
-type Metrics = RaftMetrics<RaftNodeId, BasicNode>;
+type Metrics = RaftMetrics<Types>;
+pub(super) type LedAt = Option<InstantOf<Types>>;
 
 /// The leader, as far as a node knows. Another may have been elected since; only a commit or a linearizable read rules
 /// that out.
@@ -104,28 +110,27 @@ fn leadership(metrics: &Metrics) -> Leadership {
 }
 
 /// When there last was a leader with a majority behind it, as far as this node knows. A partitioned leader still
-/// reports itself as leader, so its last quorum acknowledgement counts. A voter that loses its leader reports none.
-fn led_at(metrics: &Metrics, now: Instant) -> Option<Instant> {
-    match leadership(metrics) {
+/// reports itself as leader, so its last quorum acknowledgement counts. A follower counts its leader's last request.
+fn led_at(metrics: &Metrics) -> LedAt {
+    let at = match leadership(metrics) {
         Leadership::Unknown => None,
-        Leadership::Following { .. } => Some(now),
-        Leadership::Leading { .. } => {
-            metrics.millis_since_quorum_ack.and_then(|ms| now.checked_sub(Duration::from_millis(ms)))
-        }
-    }
+        Leadership::Following { .. } => metrics.last_leader_contact,
+        Leadership::Leading { .. } => metrics.last_quorum_acked,
+    };
+    at.map(|at| at.into_inner())
 }
 
 /// Publishes the leadership as it changes, and when it last had a majority. Fails if openraft stops unexpectedly, which
 /// ends the process.
 pub(super) async fn follow(
-    mut metrics: watch::Receiver<Metrics>,
+    mut metrics: WatchReceiverOf<Types, Metrics>,
     publish: watch::Sender<Leadership>,
-    led: watch::Sender<Option<Instant>>,
+    led: watch::Sender<LedAt>,
 ) -> anyhow::Result<()> {
     loop {
         let (now, led_at, running) = {
-            let metrics = metrics.borrow_and_update();
-            (leadership(&metrics), led_at(&metrics, Instant::now()), metrics.running_state.clone())
+            let metrics = metrics.borrow_watched();
+            (leadership(&metrics), led_at(&metrics), metrics.running_state.clone())
         };
         publish.send_if_modified(|published| std::mem::replace(published, now) != now);
         if led_at.is_some() {
@@ -144,12 +149,16 @@ pub(super) async fn follow(
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use openraft::{rt::WatchSender, type_config::TypeConfigExt};
+
     use super::*;
 
-    async fn follow_until(running_state: Result<(), Fatal<RaftNodeId>>) -> anyhow::Result<()> {
-        let (metrics, seen) = watch::channel(Metrics::new_initial(1));
+    async fn follow_until(running_state: Result<(), Fatal<Types>>) -> anyhow::Result<()> {
+        let (metrics, seen) = Types::watch_channel(Metrics::new_initial(1));
         let following = tokio::spawn(follow(seen, watch::Sender::default(), watch::Sender::default()));
-        metrics.send_modify(|metrics| metrics.running_state = running_state);
+        metrics.send(Metrics { running_state, ..Metrics::new_initial(1) }).unwrap();
         following.await.unwrap()
     }
 
@@ -174,17 +183,19 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_counts_as_leading_only_up_to_its_last_quorum_ack() {
-        let now = Instant::now() + Duration::from_secs(60);
+    fn a_node_counts_as_led_only_up_to_the_last_quorum_ack_or_request_of_its_leader() {
+        let then = Types::now() - Duration::from_secs(5);
         let mut metrics = Metrics::new_initial(1);
-        assert_eq!(led_at(&metrics, now), None);
+        assert_eq!(led_at(&metrics), None);
         metrics.current_leader = Some(1);
         metrics.state = ServerState::Leader;
-        assert_eq!(led_at(&metrics, now), None, "it was elected, and has heard nothing since");
-        metrics.millis_since_quorum_ack = Some(5_000);
-        assert_eq!(led_at(&metrics, now), Some(now - Duration::from_secs(5)));
+        assert_eq!(led_at(&metrics), None, "it was elected, and has heard nothing since");
+        metrics.last_quorum_acked = Some(then.into());
+        assert_eq!(led_at(&metrics), Some(then));
         metrics.current_leader = Some(2);
         metrics.state = ServerState::Follower;
-        assert_eq!(led_at(&metrics, now), Some(now));
+        assert_eq!(led_at(&metrics), None, "it has restarted, and remembers its leader");
+        metrics.last_leader_contact = Some(then.into());
+        assert_eq!(led_at(&metrics), Some(then));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use openraft::BasicNode;
+use openraft::type_config::alias;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, NodeId, ShardMap};
 
@@ -12,19 +12,16 @@ openraft::declare_raft_types!(
         D = Change,
         R = EntryOutcome,
         NodeId = RaftNodeId,
-        Node = BasicNode,
-        Entry = openraft::Entry<Types>,
-        SnapshotData = State,
+        Node = openraft::BasicNode,
 );
 
 pub(super) type RaftNodeId = u64;
-pub(super) type Entry = openraft::Entry<Types>;
-pub(super) type LogId = openraft::LogId<RaftNodeId>;
-pub(super) type Vote = openraft::Vote<RaftNodeId>;
-pub(super) type Membership = openraft::StoredMembership<RaftNodeId, BasicNode>;
-pub(super) type SnapshotMeta = openraft::SnapshotMeta<RaftNodeId, BasicNode>;
-pub(super) type Snapshot = openraft::Snapshot<Types>;
-pub(super) type StorageError = openraft::StorageError<RaftNodeId>;
+pub(super) type Entry = alias::EntryOf<Types>;
+pub(super) type LogId = alias::LogIdOf<Types>;
+pub(super) type Vote = alias::VoteOf<Types>;
+pub(super) type Membership = alias::StoredMembershipOf<Types>;
+pub(super) type SnapshotMeta = alias::SnapshotMetaOf<Types>;
+pub(super) type Snapshot = alias::SnapshotOf<Types, State>;
 
 /// The replicated state: no map until the change that makes the cluster is applied.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -44,4 +41,9 @@ pub(super) enum EntryOutcome {
 /// Converts openraft's id back. Each was made from a [`NodeId`], so the cast cannot truncate.
 pub(super) fn node_id(id: RaftNodeId) -> NodeId {
     NodeId::new(id as u32)
+}
+
+/// The position `index`, as written by the leader `node` in `term`.
+pub(super) fn log_id(term: u64, node: RaftNodeId, index: u64) -> LogId {
+    LogId::new(alias::CommittedLeaderIdOf::<Types> { term, node_id: node }, index)
 }

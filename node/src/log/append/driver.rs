@@ -9,7 +9,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use rand::Rng;
+use rand::RngExt;
 use tertulia_runtime::clock;
 use tertulia_shard_map::{EventId, Slot};
 use tertulia_wire::cluster::{CallReply, DeliverTyping, Refusal, WRITE_BEHIND};

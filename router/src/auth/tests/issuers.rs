@@ -48,7 +48,12 @@ fn signed(header: &Value, mut claims: Value, key: &EncodingKey, algorithm: Algor
 }
 
 fn hs256(kid: Option<&str>, claims: Value, secret: &str) -> String {
-    signed(&json!({"alg": "HS256", "kid": kid}), claims, &EncodingKey::from_secret(secret.as_bytes()), Algorithm::HS256)
+    signed(
+        &json!({"alg": "HS256", "kid": kid}),
+        claims,
+        &EncodingKey::from_secret(secret.as_bytes()).unwrap(),
+        Algorithm::HS256,
+    )
 }
 
 fn user(verifier: &Verifier, token: &str) -> Result<UserId, TokenError> {

@@ -11,7 +11,7 @@ use tertulia_wire::{
 
 /// The option's total after this event, if the event is a vote that the server has counted.
 pub(super) fn total_of(event: &EventRecord) -> Option<VoteTotal> {
-    let Tally { count, poll } = Tally::of(Some(&event.body).filter(|_| event.kind == EventKind::Reaction)?)?;
+    let Tally { count, poll } = Tally::of((event.kind == EventKind::Reaction).then_some(&event.body)?)?;
     let emoji = decode_reaction(&event.body).ok()?.emoji;
     is_vote(&emoji).then_some(VoteTotal::new(event.seq, event.target?.id, emoji, count, poll))
 }

@@ -1,6 +1,6 @@
 //! The viewers of one process. They connect, watch, vote and reconnect as the TypeScript client does.
 
-use std::{cell::RefCell, convert::Infallible, io, net::SocketAddr, rc::Rc, time::Duration};
+use std::{cell::RefCell, io, net::SocketAddr, rc::Rc, time::Duration};
 
 use anyhow::ensure;
 use hdrhistogram::Histogram;
@@ -218,7 +218,7 @@ impl Visitor {
         router: SocketAddr,
         token: &str,
         (room, poll): (ConversationId, EventId),
-    ) -> anyhow::Result<Infallible> {
+    ) -> anyhow::Result<!> {
         let token = self.user.as_ref().map_or(token, |it| &it.token);
         let mut session = Box::pin(Session::open_as(router, Format::Json, token, Receive::Usual)).await?;
         self.attempts = 0;
@@ -257,7 +257,7 @@ impl Visitor {
         }
     }
 
-    async fn subscribe(&mut self, address: SocketAddr) -> anyhow::Result<Infallible> {
+    async fn subscribe(&mut self, address: SocketAddr) -> anyhow::Result<!> {
         let mut nats = Nats::connect(address).await?;
         nats.subscribe().await?;
         loop {

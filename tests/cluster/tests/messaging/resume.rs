@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Device,

@@ -6,6 +6,7 @@ mod outages;
 mod watched;
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     fs,
     time::{Duration, SystemTime},
@@ -156,9 +157,9 @@ async fn clients_are_in_trouble(watched: &Watched) {
     };
     let flood = async {
         let content = "x".repeat(16_000);
-        for number in 0.. {
+        for number in 0..u64::MAX {
             let reply = flooder.call(Command::Send(message(deaf.user(), &number.to_string(), &content))).await;
-            assert!(matches!(reply, Reply::Ack(_) | Reply::Error(_)));
+            assert_matches!(reply, Reply::Ack(_) | Reply::Error(_));
         }
     };
     tokio::join!(watched.raised_by(crowd, &ROUTER_IS_FULL), watched.raised_by(flood, &CLIENT_IS_DEAF));
@@ -185,7 +186,7 @@ async fn push_service_is_in_trouble(watched: &Watched, fcm: &FakeFcm, mut ana: C
     eventually("an attempt", async || (fcm.attempts("away") > 0).then_some(())).await;
     fcm.behave(Behaviour::Slow(Duration::from_millis(5_500)));
     let late = async {
-        for number in 0.. {
+        for number in 0..u64::MAX {
             ana.send(away, &format!("late{number}"), "hello").await;
             sleep(Duration::from_millis(500)).await;
         }
@@ -207,7 +208,7 @@ async fn wrong_credentials_that_only_expos_receipts_show_raise_alerts() {
     let answer = cluster.ask_as(&away.token, Member::Router(1), "POST", "/v1/devices/register", Some(&phone)).await;
     assert_eq!(answer.unwrap().status, 200);
     let write = async {
-        for number in 0.. {
+        for number in 0..u64::MAX {
             ana.send(away.user, &number.to_string(), "hello").await;
             sleep(Duration::from_millis(500)).await;
         }

@@ -24,7 +24,7 @@ async fn an_operator_sees_which_slot_is_hot() {
     let slots = SlotCount::try_from(SLOTS).unwrap();
     let slot = slots.of_conversation(DirectPair::new(ana.user(), bea).conversation_id());
     let talking = tokio::spawn(async move {
-        for number in 0.. {
+        for number in 0..u64::MAX {
             ana.send(bea, &format!("t{number}"), "listen!").await;
         }
     });

@@ -32,7 +32,7 @@ pub fn messages_of(events: &[Event]) -> impl Iterator<Item = (EventId, Shown)> {
 impl Screen {
     pub async fn open(cluster: &Cluster, room: ConversationId, token: &str, is_user: bool, totals: bool) -> Self {
         let mut socket = Client::connect(&cluster.ws_url(1), Format::MessagePack).await;
-        let user = Some(socket.hello(client::hello(token)).await.user.user_id).filter(|_| is_user);
+        let user = is_user.then_some(socket.hello(client::hello(token)).await.user.user_id);
         while let Reply::Error(error) = socket.call(Command::WatchRoom(RoomQuery::new(room, totals))).await {
             assert!(error.retryable, "{error:?}");
         }

@@ -1,6 +1,6 @@
 //! The actions that every seed with rooms has, beside the usual ones.
 
-use rand::Rng;
+use rand::RngExt;
 
 use super::{ANYBODY, APP, MOSTLY_BACKEND, Row, USER};
 use crate::{

@@ -7,7 +7,7 @@ impl Model {
     pub(super) fn signal(&mut self, actor: Actor, chat: Chat, only: Option<User>) -> Option<()> {
         let is_hidden = self.allow_live(actor, chat)?;
         let is_inside = actor.is_backend || self.member(chat, actor.user).is_some();
-        let room = Some(chat).filter(|_| actor.is_backend && only.is_none() && self.is_room(chat));
+        let room = (actor.is_backend && only.is_none() && self.is_room(chat)).then_some(chat);
         self.refuse_if(is_inside && only.is_none() && room.is_none() && self.chats[&chat].is_large, "forbidden");
         self.deliver(chat, room, |user| only.is_none_or(|only| only == user) && (!is_hidden || user == actor.user));
         Some(())
@@ -16,7 +16,7 @@ impl Model {
     /// The cluster has word lists, so every stream of a user's is hidden.
     pub(super) fn stream(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.allow_live(actor, chat)?;
-        let room = Some(chat).filter(|_| actor.is_backend && self.is_room(chat));
+        let room = (actor.is_backend && self.is_room(chat)).then_some(chat);
         let is_hidden = !actor.is_backend || self.chats[&chat].is_large && room.is_none();
         self.deliver(chat, room, |user| !is_hidden || user == actor.user);
         Some(())

@@ -6,7 +6,7 @@ mod talk;
 
 use std::{rc::Rc, time::Duration};
 
-use rand::Rng;
+use rand::RngExt;
 use tertulia_backoff::Backoff;
 use tertulia_bench::connection::Session;
 use tertulia_wire::client::Format;

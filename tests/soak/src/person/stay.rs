@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use rand::Rng;
+use rand::RngExt;
 use tertulia_bench::connection::Session;
 use tertulia_shard_map::{EventId, Rev, Seq};
 use tertulia_wire::client::{

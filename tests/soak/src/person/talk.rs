@@ -8,7 +8,7 @@ use std::{
     rc::Rc,
 };
 
-use rand::Rng;
+use rand::RngExt;
 use tertulia_shard_map::EventId;
 use tertulia_wire::{
     ReactionChange,

@@ -1,6 +1,6 @@
 //! A session that watches a room through all faults, and keeps what a screen would show.
 
-use std::{cell::RefCell, convert::Infallible, rc::Rc, time::Duration};
+use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use anyhow::bail;
 use serde_json::{Value, json};
@@ -62,7 +62,7 @@ impl Drop for Viewer {
     }
 }
 
-async fn watch(api: &Api, token: &str, room: ConversationId, screen: &RefCell<Screen>) -> anyhow::Result<Infallible> {
+async fn watch(api: &Api, token: &str, room: ConversationId, screen: &RefCell<Screen>) -> anyhow::Result<!> {
     let mut session = Session::open_as(api.any_router(), Format::Json, token, Receive::Usual).await?;
     session.send(&Command::WatchRoom(RoomQuery::new(room, false))).await?;
     loop {

@@ -1,6 +1,6 @@
 //! The socket: connections, routes, answers in Google's format.
 
-use std::{convert::Infallible, io, net::Shutdown, sync::Arc, time::Instant};
+use std::{io, net::Shutdown, sync::Arc, time::Instant};
 
 use axum::{
     Json, Router,
@@ -86,7 +86,7 @@ async fn misbehave(behaviour: Behaviour, socket: &std::net::TcpStream) -> Option
         Behaviour::Internal => Some(refusal(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", fcm("INTERNAL"))),
         Behaviour::Garbage => Some("<html>Welcome to this hotel</html>".into_response()),
         Behaviour::Endless => {
-            let chunks = stream::repeat_with(|| Ok::<_, Infallible>(Bytes::from_static(&CHUNK)));
+            let chunks = stream::repeat_with(|| Ok::<_, !>(Bytes::from_static(&CHUNK)));
             Some(Body::from_stream(chunks).into_response())
         }
         Behaviour::Hang => std::future::pending().await,

@@ -1,7 +1,6 @@
 //! A request body that counts the bytes which the connection has taken.
 
 use std::{
-    convert::Infallible,
     pin::Pin,
     sync::{
         Arc,
@@ -34,9 +33,9 @@ struct Counted {
 
 impl Body for Counted {
     type Data = Bytes;
-    type Error = Infallible;
+    type Error = !;
 
-    fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+    fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, !>>> {
         let size = self.rest.len().min(CHUNK_BYTES);
         self.progress.0.fetch_add(size as u64, Ordering::Relaxed);
         Poll::Ready((size > 0).then(|| Ok(Frame::data(self.rest.split_to(size)))))

@@ -59,7 +59,7 @@ impl Observations {
                 true => (EntryKind::Process, format!("{name} stopped")),
                 false => (EntryKind::Outage, format!("{name} disconnected")),
             });
-            self.gone.extend(Some(*name).filter(|_| !is_warm));
+            self.gone.extend((!is_warm).then_some(*name));
         }
         for name in view.connected.difference(&self.last.connected) {
             if self.gone.remove(name) || is_warm {

@@ -1,5 +1,7 @@
 //! Tests of a session's life cycle: tokens, attaching, pings and the router's shutdown.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -108,7 +110,7 @@ fn a_client_that_is_too_old_is_turned_away_whatever_its_token() {
     };
     for (platform, of_client) in [("ios", "2.9.4"), ("iOS", "2.9"), ("ios", "nightly")] {
         let mut it = Fixture::with(|policy| policy.min_client_version = oldest("ios"));
-        let token = Some(it.token()).filter(|_| of_client != "2.9");
+        let token = (of_client != "2.9").then_some(it.token());
         let effects = version(&mut it, platform, of_client, token);
         assert_eq!(error(&effects), (Some(1), ErrorCode::ClientOutdated));
         assert_eq!(effects[1..], [Effect::Close(CloseCode::ClientOutdated)]);
@@ -173,7 +175,7 @@ fn a_stopping_router_sends_go_away_and_closes_when_nothing_is_in_flight() {
     let sent = ticket(&it.send(1));
     let mut effects = Vec::new();
     it.core.go_away(leave(it.now), &mut effects);
-    assert!(matches!(effects[..], [Effect::Push(Push::GoAway(_))]), "{effects:?}");
+    assert_matches!(effects[..], [Effect::Push(Push::GoAway(_))]);
     it.pass(Duration::from_secs(2));
     assert!(it.tick().is_empty(), "the send has no answer yet");
     it.done(sent, appended(1));

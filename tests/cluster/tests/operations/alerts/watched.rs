@@ -1,6 +1,7 @@
 //! A cluster with traffic, and the Prometheus that watches it.
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     future::Future,
     time::{Duration, Instant},
@@ -89,7 +90,7 @@ impl Watched {
 
 /// Keeps sending, and ignores refusals.
 async fn write(mut client: Client, to: UserId) {
-    for number in 0.. {
+    for number in 0..u64::MAX {
         let _refused = client.try_send(message(to, &number.to_string(), "hello")).await;
         sleep(PAUSE).await;
     }
@@ -117,7 +118,7 @@ pub async fn knock(cluster: &Cluster) {
     loop {
         let mut client = Client::connect(&cluster.ws_url(1), Format::Json).await;
         let reply = client.call(Command::Hello(hello("not a token"))).await;
-        assert!(matches!(reply, Reply::Error(_)), "{reply:?}");
+        assert_matches!(reply, Reply::Error(_));
         sleep(PAUSE).await;
     }
 }
