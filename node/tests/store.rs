@@ -2,6 +2,7 @@
 //! retry adds nothing.
 
 use std::{
+    assert_matches,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -220,7 +221,7 @@ async fn a_deposed_owner_is_fenced_only_from_the_slot_it_lost() {
     assert_eq!((taken[0].last_entry, taken[0].mailbox_cursor), (EventId::from_u128(1001), EventId::from_u128(0)));
 
     let refused = old.lane.append(&old.batch([2])).await;
-    assert!(matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]), "{refused:?}");
+    assert_matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]);
     let mut both = old.batch([2]);
     both.slots.push((OTHER_SLOT, old.epoch));
     let refused = old.lane.append(&both).await;
@@ -239,7 +240,7 @@ async fn a_deposed_owner_is_fenced_only_from_the_slot_it_lost() {
         range: HistoryRange::Latest,
         limit: 10,
     };
-    assert!(matches!(old.store.history(SLOT, old.epoch, &read).await, Err(StoreError::NotOwner)));
+    assert_matches!(old.store.history(SLOT, old.epoch, &read).await, Err(StoreError::NotOwner));
     assert!(old.store.take_slots(&[(SLOT, Epoch::new(1))]).await.expect("the store answers").is_empty());
     let other = AppendBatch { slots: vec![(OTHER_SLOT, old.epoch)], ..AppendBatch::default() };
     old.lane.append(&other).await.expect("its other slot is still its own");
@@ -302,7 +303,7 @@ async fn a_lane_reopened_by_a_newer_incarnation_fences_the_old_connection() {
     );
     restarted.reopen().await.expect("the newer incarnation gets it");
     let batch = owner.batch([1]);
-    assert!(matches!(owner.lane.append(&batch).await, Err(StoreError::LaneFenced)));
+    assert_matches!(owner.lane.append(&batch).await, Err(StoreError::LaneFenced));
     assert!(matches!(owner.lane.reopen().await, Err(StoreError::LaneFenced)), "and the older does not get it back");
     assert_eq!(events_in(&cluster).await, 0);
 }
@@ -319,7 +320,7 @@ async fn a_batch_that_the_store_failed_to_sync_may_be_committed_nevertheless() {
 
     eventually("Postgres to recover", async || owner.lane.reopen().await.ok()).await;
     let outcome = owner.lane.append(&owner.batch([1])).await;
-    assert!(matches!(&outcome, Ok(()) | Err(StoreError::Duplicate)), "{outcome:?}");
+    assert_matches!(&outcome, Ok(()) | Err(StoreError::Duplicate));
     assert_eq!(events_in(&cluster).await, 1);
 }
 
@@ -353,7 +354,7 @@ async fn a_commit_whose_wait_for_a_standby_was_cancelled_is_not_acknowledged() {
         }
         seq += 1;
     };
-    assert!(matches!(refused, StoreError::Unavailable(_)), "{refused:?}");
+    assert_matches!(refused, StoreError::Unavailable(_));
 
     cancelling.abort();
     wait_for("").await;
@@ -375,7 +376,7 @@ async fn a_duplicate_temp_id_or_seq_fails_its_whole_batch_and_the_original_can_b
     stale.events[0].record.seq = Seq::new(2);
     assert!(matches!(owner.lane.append(&stale).await, Err(StoreError::Duplicate)), "a seq that is taken");
     let mixed = owner.batch([3, 2]);
-    assert!(matches!(owner.lane.append(&mixed).await, Err(StoreError::Duplicate)));
+    assert_matches!(owner.lane.append(&mixed).await, Err(StoreError::Duplicate));
     assert_eq!(events_in(&cluster).await, 2, "a refused batch leaves nothing");
 
     let key = |temp_id| DuplicateKey { slot: SLOT, conversation: pair().conversation_id(), sender: ANA, temp_id };
@@ -427,7 +428,7 @@ async fn topic_pages_report_the_log_end_and_webhooks_have_their_own_cursor() {
     let cursors = owner.store.cursors(&taken).await.expect("the store answers");
     assert_eq!(cursors.get(SLOT, Consumer::Webhook("webhook")), Some(EventId::from_u128(0)));
     let old = owner.store.topic_page((SLOT, owner.epoch), EventId::from_u128(0), 2, &[]).await;
-    assert!(matches!(old, Err(StoreError::NotOwner)));
+    assert_matches!(old, Err(StoreError::NotOwner));
 }
 
 #[tokio::test]
@@ -437,9 +438,9 @@ async fn a_store_of_another_cluster_is_refused() {
     store.prepare(stamp(), Layout::Shared).await.expect("nobody's so far");
     store.prepare(stamp(), Layout::Shared).await.expect("ours");
     let foreign = Stamp { cluster: ClusterId::from_u128(78), ..stamp() };
-    assert!(matches!(store.prepare(foreign, Layout::Shared).await, Err(StoreError::Foreign(_))));
+    assert_matches!(store.prepare(foreign, Layout::Shared).await, Err(StoreError::Foreign(_)));
     let reshuffled = Stamp { slots: SlotCount::try_from(32).expect("a power of two"), ..stamp() };
-    assert!(matches!(store.prepare(reshuffled, Layout::Shared).await, Err(StoreError::Foreign(_))));
+    assert_matches!(store.prepare(reshuffled, Layout::Shared).await, Err(StoreError::Foreign(_)));
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! What is kept for end-to-end encryption, on a real Postgres: a key is given out once, a queue is bounded, and only the owner
 //! writes and reads.
 
-use std::collections::BTreeSet;
+use std::{assert_matches, collections::BTreeSet};
 
 use tertulia_node::store::{
     BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, Layout, ServedUser, Stamp, Store,
@@ -188,7 +188,7 @@ async fn claims_at_the_same_time_and_of_a_new_owner_never_give_a_key_twice() {
             Some(next) => {
                 let new = next.lane.write_keys(&second, &claims, 9);
                 let (old, new) = tokio::join!(old, new);
-                assert!(matches!(&old, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]), "{old:?}");
+                assert_matches!(&old, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]);
                 given.extend(new.expect("it is the owner"));
             }
         }
@@ -203,10 +203,10 @@ async fn claims_at_the_same_time_and_of_a_new_owner_never_give_a_key_twice() {
     assert_eq!((given.len(), given.iter().collect::<BTreeSet<_>>().len()), (ONE_TIME_KEYS_MAX, ONE_TIME_KEYS_MAX));
 
     let late = owner.store.key_devices(&[ANA].map(served)).await;
-    assert!(matches!(late, Err(StoreError::NotOwner)), "{late:?}");
-    assert!(matches!(owner.store.key_messages(SLOT, EPOCH, PHONE, START, 5).await, Err(StoreError::NotOwner)));
-    assert!(matches!(owner.store.key_backup_header(SLOT, EPOCH, ANA).await, Err(StoreError::NotOwner)));
-    assert!(matches!(owner.store.key_backup_entries(SLOT, EPOCH, ANA, None, 5).await, Err(StoreError::NotOwner)));
+    assert_matches!(late, Err(StoreError::NotOwner));
+    assert_matches!(owner.store.key_messages(SLOT, EPOCH, PHONE, START, 5).await, Err(StoreError::NotOwner));
+    assert_matches!(owner.store.key_backup_header(SLOT, EPOCH, ANA).await, Err(StoreError::NotOwner));
+    assert_matches!(owner.store.key_backup_entries(SLOT, EPOCH, ANA, None, 5).await, Err(StoreError::NotOwner));
     let user = ANA;
     for write in [
         KeysWrite::PutDevice(device(PHONE, &["late"])),
@@ -218,7 +218,7 @@ async fn claims_at_the_same_time_and_of_a_new_owner_never_give_a_key_twice() {
         KeysWrite::EmptyBackup { user, after: None },
     ] {
         let refused = owner.lane.write_keys(&[(SLOT, EPOCH)], &[(SLOT, &write)], 9).await;
-        assert!(matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]), "{refused:?}");
+        assert_matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]);
     }
 }
 
@@ -247,7 +247,7 @@ async fn devices_have_fixed_identity_keys_count_limits_and_permanent_removal() {
     assert_eq!(owner.put(another).await, Err(KeyWriteRefused::Conflict));
     let names: Vec<String> = (0..ONE_TIME_KEYS_MAX).map(|number| number.to_string()).collect();
     let many: Vec<&str> = names.iter().map(String::as_str).collect();
-    assert!(matches!(owner.put(device(PHONE, &many)).await, Err(KeyWriteRefused::LimitReached(_))));
+    assert_matches!(owner.put(device(PHONE, &many)).await, Err(KeyWriteRefused::LimitReached(_)));
     assert_eq!(owner.put(device(PHONE, &many[1..])).await, Ok(ONE_TIME_KEYS_MAX as u32));
     assert_eq!(owner.put(device(PHONE, &many[1..])).await, Ok(ONE_TIME_KEYS_MAX as u32), "once more is harmless");
 
@@ -255,7 +255,7 @@ async fn devices_have_fixed_identity_keys_count_limits_and_permanent_removal() {
     for number in 1..KEY_DEVICES_MAX {
         assert_eq!(owner.put(device(other(number), &[])).await, Ok(0));
     }
-    assert!(matches!(owner.put(device(other(0), &[])).await, Err(KeyWriteRefused::LimitReached(_))));
+    assert_matches!(owner.put(device(other(0), &[])).await, Err(KeyWriteRefused::LimitReached(_)));
     owner.send(vec![message(1)]).await;
     assert_eq!(owner.write(KeysWrite::RemoveDevice(PHONE)).await, Ok(KeysWritten::RemoveDevice));
     assert_eq!(owner.write(KeysWrite::RemoveDevice(PHONE)).await, Err(KeyWriteRefused::NotFound));
@@ -375,7 +375,7 @@ async fn a_backup_is_read_as_it_was_put_and_can_be_emptied() {
     assert_eq!(count().await, 2);
     sql.execute("UPDATE key_backup SET entries = 99999 WHERE entry_id = ''", &[]).await.expect("a test may");
     let full = put(vec![entry("c", "4"), entry("d", "5")]);
-    assert!(matches!(owner.write(full).await, Err(KeyWriteRefused::LimitReached(_))));
+    assert_matches!(owner.write(full).await, Err(KeyWriteRefused::LimitReached(_)));
     let kept = owner.write(put(vec![entry("a", "6"), entry("c", "4")])).await;
     assert_eq!((kept, count().await), (Ok(KeysWritten::PutBackupEntries), 100_000), "one that is known needs no room");
 

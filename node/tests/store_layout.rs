@@ -1,5 +1,7 @@
 //! Both layouts on a real Postgres: the conversion, what a move compares again, and the index of a user's conversations.
 
+use std::assert_matches;
+
 use tertulia_node::store::{AppendBatch, Layout, NewEvent, StoreError};
 use tertulia_shard_map::{MoveId, UserId};
 use tertulia_test_support::{Cluster, eventually};
@@ -116,7 +118,7 @@ async fn a_migration_that_waits_too_long_for_a_lock_can_be_tried_again() {
         sql.batch_execute(&format!("ALTER TABLE store_identity DROP COLUMN lease_{column}")).await.unwrap();
     }
     sql.batch_execute("BEGIN; LOCK key_device IN ACCESS SHARE MODE").await.unwrap();
-    assert!(matches!(prepare().await, Err(StoreError::MigrationInterrupted(_))));
+    assert_matches!(prepare().await, Err(StoreError::MigrationInterrupted(_)));
     sql.batch_execute("COMMIT").await.unwrap();
     prepare().await.unwrap();
 }

@@ -1,5 +1,7 @@
 //! Mailboxes on a real Postgres: rows are read back as written, and only by the slot's owner.
 
+use std::assert_matches;
+
 use futures_util::{FutureExt as _, future::try_join_all};
 use tertulia_node::store::{
     BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
@@ -143,7 +145,7 @@ async fn position_only_inbox_updates_restore_a_missing_row_and_are_fenced_by_epo
     }
     store(&cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
     let refused = lane.fold(&many_rows(4)).await;
-    assert!(matches!(refused, Err(StoreError::SlotsFenced(_))), "{refused:?}");
+    assert_matches!(refused, Err(StoreError::SlotsFenced(_)));
     assert_eq!(sql.query_one("SELECT max(last_seq) FROM inbox", &[]).await.expect("a row").get::<_, i64>(0), 3);
 }
 
@@ -169,7 +171,7 @@ async fn an_inbox_page_read_by_plan_equals_the_scanned_page_or_is_none() {
     let planned = async |epoch| store.planned_page(SLOT, epoch, ANA, plan.clone()).await;
     let scanned = store.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 9).await.expect("the store answers");
     assert_eq!(planned(EPOCH).await.expect("the store answers"), Some(scanned));
-    assert!(matches!(planned(Epoch::new(2)).await, Err(StoreError::NotOwner)));
+    assert_matches!(planned(Epoch::new(2)).await, Err(StoreError::NotOwner));
     lane.fold(&one_row(5)).await.expect("folds");
     assert_eq!(planned(EPOCH).await.expect("the store answers"), None);
 }
@@ -323,7 +325,7 @@ async fn reads_that_wait_for_a_connection_share_a_statement_and_keep_their_own_r
 
     let (found, deposed) = tokio::join!(try_join_all(reads), deposed);
     assert_eq!(found.expect("the store answers"), Vec::from_iter((0..50).map(|user| vec![of(user)])));
-    assert!(matches!(deposed, Err(StoreError::NotOwner)));
+    assert_matches!(deposed, Err(StoreError::NotOwner));
 }
 
 #[tokio::test]
@@ -333,10 +335,10 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
     let taken = store(&cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
     assert_eq!(taken.len(), 1);
     let watch_pair = WatchPair { user: ANA, watcher: BEA };
-    assert!(matches!(old.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 10).await, Err(StoreError::NotOwner)));
-    assert!(matches!(old.inbox_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
-    assert!(matches!(old.blocks_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
-    assert!(matches!(old.profiles(SLOT, EPOCH, &[ANA]).await, Err(StoreError::NotOwner)));
+    assert_matches!(old.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 10).await, Err(StoreError::NotOwner));
+    assert_matches!(old.inbox_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner));
+    assert_matches!(old.blocks_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner));
+    assert_matches!(old.profiles(SLOT, EPOCH, &[ANA]).await, Err(StoreError::NotOwner));
     let served = ServedPair { slot: SLOT, epoch: EPOCH, pair: watch_pair };
     assert_eq!(old.presence_is_shared(&[served]).await.expect("the store answers"), [None]);
     for batch in [
@@ -344,7 +346,7 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
         FoldBatch { profiles: vec![(SLOT, profile(true, NameFrom::Own))], ..batch() },
     ] {
         let refused = lane.fold(&batch).await;
-        assert!(matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]), "{refused:?}");
+        assert_matches!(&refused, Err(StoreError::SlotsFenced(slots)) if slots == &[SLOT]);
     }
 }
 
@@ -414,7 +416,7 @@ async fn partial_device_and_notification_writes_keep_other_fields_and_only_the_o
 
     let late =
         NoticeBatch { slots: vec![(SLOT, Epoch::new(2))], ..batch(vec![device(3, DeviceState::Active)], vec![]) };
-    assert!(matches!(lane.keep_notices(&late).await, Err(StoreError::SlotsFenced(slots)) if slots == [SLOT]));
-    assert!(matches!(store.devices(SLOT, Epoch::new(2), ANA).await, Err(StoreError::NotOwner)));
+    assert_matches!(lane.keep_notices(&late).await, Err(StoreError::SlotsFenced(slots)) if slots == [SLOT]);
+    assert_matches!(store.devices(SLOT, Epoch::new(2), ANA).await, Err(StoreError::NotOwner));
     assert_eq!(store.devices(SLOT, EPOCH, ANA).await.expect("ours").len(), 1);
 }

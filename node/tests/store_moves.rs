@@ -1,5 +1,7 @@
 //! What the stores do to keep a move safe from late drivers and late writes.
 
+use std::assert_matches;
+
 use tertulia_node::store::{Layout, Store, StoreError};
 use tertulia_shard_map::{Epoch, MoveId, StoreId};
 use tertulia_test_support::Cluster;
@@ -51,7 +53,7 @@ async fn a_sealed_slot_takes_no_writes_until_a_later_epoch() {
     assert_eq!(end.seal(&[(SLOT, Epoch::new(1))]).await.expect("the store answers"), [].into(), "an old map's");
 
     let second = owner.batch([2]);
-    assert!(matches!(owner.lane.append(&second).await, Err(StoreError::SlotsFenced(slots)) if slots == [SLOT]));
+    assert_matches!(owner.lane.append(&second).await, Err(StoreError::SlotsFenced(slots)) if slots == [SLOT]);
     for epoch in [1, 2] {
         let taken = owner.store.take_slots(&[(SLOT, Epoch::new(epoch))]).await.expect("the store answers");
         assert_eq!(taken, [], "epoch {epoch} does not unseal");

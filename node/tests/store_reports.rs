@@ -1,5 +1,7 @@
 //! Reports in a real Postgres: their limits, their claims, the fence, and erasure.
 
+use std::assert_matches;
+
 use tertulia_node::store::{Case, Filed, Filing, Milestones, NewReport, Settled, StoreError};
 use tertulia_shard_map::{ReportId, UserId};
 use tertulia_test_support::Cluster;
@@ -50,7 +52,7 @@ async fn open_reports_are_limited_per_user_and_erasure_keeps_others_content() {
     for number in 0..REPORTS_OPEN_MAX {
         file(&mut owner, number, ReportKind::User, ANA, BEA).await.unwrap();
     }
-    assert!(matches!(file(&mut owner, 200, ReportKind::User, ANA, BEA).await, Err(Refusal::LimitReached(_))));
+    assert_matches!(file(&mut owner, 200, ReportKind::User, ANA, BEA).await, Err(Refusal::LimitReached(_)));
     file(&mut owner, 0, ReportKind::User, ANA, BEA).await.expect("a retry");
     file(&mut owner, 201, ReportKind::Held, ANA, ANA).await.expect("counted apart");
     file(&mut owner, 202, ReportKind::User, BEA, ANA).await.unwrap();
@@ -86,7 +88,7 @@ async fn a_report_stays_due_until_settled_and_a_concurrent_resolution_is_kept() 
     let mut new = Owner::take(&cluster, writer(2, 1), 2).await;
     let owned = (SLOT, new.epoch);
     let late = old.lane.settle_report((SLOT, old.epoch), 11, 20, &sent(filed)).await;
-    assert!(matches!(late, Err(StoreError::SlotsFenced(_))));
+    assert_matches!(late, Err(StoreError::SlotsFenced(_)));
     assert_eq!(new.lane.claim_reports(owned, 20, 30).await.unwrap()[0].unsent, filed);
     resolve(&mut new, 1, 21, ReportOutcome::Actioned).await;
     resolve(&mut new, 1, 22, ReportOutcome::Dismissed).await;

@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
+use std::assert_matches;
+
 use tertulia_node::store::{
     AppendBatch, Consumer, ExpiryStep, NewEvent, PositionKey, RetentionRules, StoreError, WrittenExpiry,
     WrittenReaction, WrittenStanding,
@@ -164,7 +166,7 @@ async fn content_is_cleared_on_expiry_and_rows_are_deleted_after_the_retry_windo
     let mut retry = talk.event(EventKind::Message, ANA, &text("hi"), None);
     retry.record.temp_id = "t1".to_owned();
     let retry = AppendBatch { events: vec![retry], ..talk.batch() };
-    assert!(matches!(talk.owner.lane.append(&retry).await, Err(StoreError::Duplicate)));
+    assert_matches!(talk.owner.lane.append(&retry).await, Err(StoreError::Duplicate));
 
     talk.expire(HOUR_MS + 2_000, &by_age).await;
     assert_eq!((talk.seen().await, talk.count("event").await), (vec![-6], 4));
@@ -190,7 +192,7 @@ async fn expiry_waits_for_consumers_runs_in_batches_and_resumes_after_takeover()
 
     let next = Owner::take(&talk.cluster, writer(2, 1), 2).await;
     let mut old = std::mem::replace(&mut talk.owner, next);
-    assert!(matches!(old.lane.expire((SLOT, old.epoch), now_ms, &by_count).await, Err(StoreError::SlotsFenced(_))));
+    assert_matches!(old.lane.expire((SLOT, old.epoch), now_ms, &by_count).await, Err(StoreError::SlotsFenced(_)));
     assert!(talk.expire(now_ms, &by_count).await >= 4);
     assert_eq!((talk.seen().await, talk.count("event").await), (vec![2_499, 2_500], 2));
 

@@ -1,5 +1,7 @@
 //! Scheduled messages in a real Postgres: their limits, their claims, and the fence.
 
+use std::assert_matches;
+
 use tertulia_node::store::StoreError;
 use tertulia_test_support::Cluster;
 use tertulia_wire::{
@@ -42,7 +44,7 @@ async fn scheduled_messages_have_count_and_byte_limits_and_cancelling_frees_quot
         change(&mut owner, set(number, 1)).await.unwrap();
     }
     for beyond in [set(SCHEDULED_MAX, 1), set(0, SCHEDULED_BYTES)] {
-        assert!(matches!(change(&mut owner, beyond).await, Err(Refusal::LimitReached(_))));
+        assert_matches!(change(&mut owner, beyond).await, Err(Refusal::LimitReached(_)));
     }
     for possible in [set(0, 2), cancel(7), cancel(7), set(SCHEDULED_MAX, 1)] {
         change(&mut owner, possible).await.unwrap();
@@ -59,15 +61,15 @@ async fn a_claimed_scheduled_message_cannot_be_changed_and_is_due_again_for_the_
     assert_eq!(old.lane.claim_scheduled((SLOT, old.epoch), 9, 20).await.unwrap(), []);
     let claimed = old.lane.claim_scheduled((SLOT, old.epoch), 10, 20).await.unwrap();
     for too_late in [cancel(10), set(10, 2)] {
-        assert!(matches!(change(&mut old, too_late).await, Err(Refusal::NotAllowed(_))));
+        assert_matches!(change(&mut old, too_late).await, Err(Refusal::NotAllowed(_)));
     }
 
     let mut new = Owner::take(&cluster, writer(2, 1), 2).await;
     let owned = (SLOT, new.epoch);
-    assert!(matches!(
+    assert_matches!(
         old.lane.settle_scheduled((SLOT, old.epoch), 11, &Vec::from_iter(&claimed)).await,
         Err(StoreError::SlotsFenced(_))
-    ));
+    );
     assert_eq!(new.store.next_scheduled(&[owned]).await.unwrap(), [Some(20)]);
     assert_eq!(new.lane.claim_scheduled(owned, 20, 30).await.unwrap(), claimed);
     new.lane.settle_scheduled(owned, 21, &Vec::from_iter(&claimed)).await.unwrap();

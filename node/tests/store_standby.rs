@@ -1,5 +1,7 @@
 //! Tests that old messages are read from a standby, and that the answers always match the primary's.
 
+use std::assert_matches;
+
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use tertulia_connect::Dsn;
 use tertulia_node::store::{FoundHistory, Store, StoreError};
@@ -74,7 +76,7 @@ async fn a_standby_serves_old_history_only_while_it_is_caught_up() {
     assert_eq!(read(&owner, Reader::Member(BEA), old).await.expect("the store answers"), None);
     let next = Owner::of(self::store(&cluster, 2).0, 2).await;
     let refused = read(&owner, Reader::Member(ANA), old).await;
-    assert!(matches!(refused, Err(StoreError::NotOwner)), "{refused:?}");
+    assert_matches!(refused, Err(StoreError::NotOwner));
 
     cluster.resume_standby().await;
     cluster.kill(Member::Standby);

@@ -1,6 +1,7 @@
 //! Tests of a real router's client port: admission, draining, and buffering for clients that do not read.
 
 use std::{
+    assert_matches,
     net::SocketAddr,
     time::{Duration, Instant},
 };
@@ -181,11 +182,11 @@ async fn a_stopping_router_finishes_what_is_in_flight_and_ends_in_time() {
     let began = Instant::now();
     let supervisor = cluster.supervisor.clone();
     let stopped = tokio::spawn(async move { supervisor.drain(WITHIN).await });
-    assert!(matches!(alice.push().await, Push::GoAway(_)));
+    assert_matches!(alice.push().await, Push::GoAway(_));
     // Wait past the time at which an idle session would be closed.
     tokio::time::sleep_until((began + DRAIN / 4 + Duration::from_millis(500)).into()).await;
     node.memory().script.clear();
-    assert!(matches!(alice.reply(id).await, Reply::Ack(_)));
+    assert_matches!(alice.reply(id).await, Reply::Ack(_));
     assert_eq!(u16::from(alice.closed().await.code), 1001);
     assert!(began.elapsed() < DRAIN);
     // An unanswered command does not keep the router from stopping.

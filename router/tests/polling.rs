@@ -1,5 +1,7 @@
 //! Long polling on a real router, request by request.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_shard_map::SessionId;
 use tertulia_test_support::eventually;
@@ -227,6 +229,6 @@ async fn a_token_may_come_with_the_first_request() {
     let alice = Poller::open(address, &[&format!("authorization: Bearer {}", token(address, "alice").await)]).await;
     let mut alice = alice.upgrade().await;
     alice.send_raw("40").await;
-    assert!(matches!(alice.next().await, Packet::Connected(_)));
+    assert_matches!(alice.next().await, Packet::Connected(_));
     cluster.stop().await;
 }

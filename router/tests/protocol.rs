@@ -1,5 +1,7 @@
 //! Commands and pushes of a real router, over real sockets, against nodes that do what the test says.
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use futures_util::SinkExt;
 use tertulia_router::{
@@ -158,7 +160,7 @@ async fn a_session_that_turns_receipts_off_still_gets_its_own_users_receipts() {
             let standing = Standing { user, delivered_seq, read_seq, read_message_no, blocks_peer: false };
             node.push_item(welcome.session_id, PushItem::Receipt { conversation: CONVERSATION, standing });
         }
-        assert!(matches!(alice.push().await, Push::Receipt(it) if it.user_id == user(first)));
+        assert_matches!(alice.push().await, Push::Receipt(it) if it.user_id == user(first));
     }
     cluster.stop().await;
 }
@@ -214,7 +216,7 @@ async fn a_session_can_watch_two_hundred_users() {
     let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
     let ids = |range: std::ops::Range<u128>| PresenceQuery { user_ids: range.map(UserId::from_u128).collect() };
     let id = alice.send(&Command::SubscribePresence(ids(1..200))).await;
-    assert!(matches!(alice.reply(id).await, Reply::Presence(list) if list.users.len() == 199));
+    assert_matches!(alice.reply(id).await, Reply::Presence(list) if list.users.len() == 199);
     let id = alice.send(&Command::SubscribePresence(ids(199..202))).await;
     let Reply::Error(error) = alice.reply(id).await else { panic!("no error") };
     assert_eq!(error.code, ErrorCode::LimitReached);
@@ -283,9 +285,9 @@ async fn a_command_without_a_session_is_held_and_retried_too() {
     let profiles = Command::Profiles(ProfileQuery { user_ids: (1..50).map(UserId::from_u128).collect() });
     // The command starts before any node is up, so the router has no map yet.
     let (reply, node) = tokio::join!(execute(profiles), cluster.node(1));
-    assert!(matches!(reply, Reply::Profiles(list) if list.users.len() == 49));
+    assert_matches!(reply, Reply::Profiles(list) if list.users.len() == 49);
     node.script([Act::Refuse(Refusal::NotServing), Act::Refuse(Refusal::StoreUnavailable)]);
-    assert!(matches!(execute(message(user("bob"), "t", "hello")).await, Reply::Ack(_)));
+    assert_matches!(execute(message(user("bob"), "t", "hello")).await, Reply::Ack(_));
     assert_eq!(node.memory().appends.iter().map(|it| it.authority).collect::<Vec<_>>(), [Authority::App; 3]);
     let (conversation_id, typing) = (CONVERSATION, true);
     assert_eq!(execute(Command::Typing(SetTyping { conversation_id, typing })).await, Reply::Ok);
@@ -306,7 +308,7 @@ async fn a_command_pipelined_behind_hello_runs_after_the_welcome() {
     let hello = alice.send(&fake::client::hello(Some(fake::client::token(address, "alice").await))).await;
     let send = alice.send(&message(user("bob"), "t", "hello")).await;
     let _node = cluster.node(1).await;
-    assert!(matches!(alice.reply(hello).await, Reply::Welcome(_)));
-    assert!(matches!(alice.reply(send).await, Reply::Ack(_)));
+    assert_matches!(alice.reply(hello).await, Reply::Welcome(_));
+    assert_matches!(alice.reply(send).await, Reply::Ack(_));
     cluster.stop().await;
 }

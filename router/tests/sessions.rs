@@ -1,6 +1,9 @@
 //! Sessions of a real router, over real sockets, against nodes that do what the test says.
 
-use std::time::{Duration, Instant};
+use std::{
+    assert_matches,
+    time::{Duration, Instant},
+};
 
 use futures_util::{SinkExt, StreamExt};
 use tertulia_shard_map::{ConversationId, MapVersion, ShardMap, Slot};
@@ -61,7 +64,7 @@ async fn a_command_waits_for_a_node_that_is_not_there_yet() {
     let id = client.send(&hello(Some(token(address, "alice").await))).await;
     assert_eq!(get(address, "/health/ready").await.status, 503);
     let _node = cluster.node(1).await;
-    assert!(matches!(client.reply(id).await, Reply::Welcome(_)));
+    assert_matches!(client.reply(id).await, Reply::Welcome(_));
     cluster.stop().await;
 }
 
@@ -444,7 +447,7 @@ async fn a_stopping_router_sends_goaway_and_closes_with_1001() {
     let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
     let address = cluster.router.address;
     let stopped = tokio::spawn(async move { cluster.supervisor.drain(WITHIN).await });
-    assert!(matches!(alice.push().await, Push::GoAway(_)));
+    assert_matches!(alice.push().await, Push::GoAway(_));
     assert_eq!(u16::from(alice.closed().await.code), 1001);
     timeout(WITHIN, stopped).await.unwrap().unwrap();
     assert!(tokio::net::TcpStream::connect(address).await.is_err());

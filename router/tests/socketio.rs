@@ -1,6 +1,9 @@
 //! The Socket.IO transport of a real router, frame by frame, against nodes that do what the test says.
 
-use std::time::{Duration, Instant};
+use std::{
+    assert_matches,
+    time::{Duration, Instant},
+};
 
 use futures_util::SinkExt;
 use serde_json::{Value, json};
@@ -121,10 +124,10 @@ async fn a_client_with_invalid_auth_is_rejected_and_may_retry() {
     assert!(error["message"].as_str().unwrap().starts_with("client_outdated: "), "{error}");
     let mut stranger = SocketIoClient::open(address).await;
     stranger.send_raw("40").await;
-    assert!(matches!(stranger.next().await, Packet::Refused(_)));
+    assert_matches!(stranger.next().await, Packet::Refused(_));
     let token = fake::client::token(address, "alice").await;
     stranger.send_raw(&format!("40{}", json!({"token": token}))).await;
-    assert!(matches!(stranger.next().await, Packet::Connected(_)));
+    assert_matches!(stranger.next().await, Packet::Connected(_));
     assert_eq!(stranger.event().await.0, "welcome");
 
     let mut silent = SocketIoClient::open(address).await;
@@ -146,7 +149,7 @@ async fn a_token_may_come_with_the_handshake() {
     let (socket, _) = tokio_tungstenite::client_async(request, stream).await.unwrap();
     let mut client = SocketIoClient { socket, open: Value::Null };
     client.send_raw("40").await;
-    assert!(matches!(timeout(WITHIN, client.skip_open()).await.unwrap(), Packet::Connected(_)));
+    assert_matches!(timeout(WITHIN, client.skip_open()).await.unwrap(), Packet::Connected(_));
     assert_eq!(client.event().await.0, "welcome");
     cluster.stop().await;
 }
@@ -351,7 +354,7 @@ async fn a_client_waits_connected_for_a_node_that_is_not_there_yet() {
     let address = cluster.router.address;
     let auth = json!({"token": fake::client::token(address, "alice").await});
     let (mut client, answer) = SocketIoClient::connect(address, auth).await;
-    assert!(matches!(answer, Packet::Connected(_)), "{answer:?}");
+    assert_matches!(answer, Packet::Connected(_));
     for id in 0..5 {
         let answer = client.call(id, "sync", json!({"rev": 0})).await;
         assert_eq!(answer["error"]["code"], "unavailable", "{answer}");

@@ -2,7 +2,7 @@
 
 mod issuer;
 
-use std::{fs, time::Duration};
+use std::{assert_matches, fs, time::Duration};
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::join_all;
@@ -86,13 +86,13 @@ async fn a_token_of_a_newly_published_key_is_accepted_and_one_of_a_withdrawn_key
     let error = native.error().await;
     assert!(error.code == ErrorCode::Unavailable && error.retryable && error.retry_after_ms.is_some(), "{error:?}");
     let (mut socket_io, connected) = SocketIoClient::connect(address, json!({"token": token("rsa-next")})).await;
-    assert!(matches!(connected, Packet::Connected(_)), "{connected:?}");
+    assert_matches!(connected, Packet::Connected(_));
 
     issuer.publish(&["rsa-next"]);
     ask(&cluster, token("rsa-next")).await.good(200);
     assert_eq!(socket_io.event().await.0, "welcome");
     let id = native.send(&hello(Some(token("rsa-next")))).await;
-    assert!(matches!(native.reply(id).await, Reply::Welcome(_)));
+    assert_matches!(native.reply(id).await, Reply::Welcome(_));
     assert_eq!(ask(&cluster, token("rsa")).await.problem(401), "unauthorized");
     cluster.stop().await;
 }

@@ -1,5 +1,7 @@
 //! What a client gets while the text of a user id cannot be had.
 
+use std::assert_matches;
+
 use tertulia_shard_map::{Change, ConversationId, UserId, apply};
 use tertulia_wire::{
     EventKind, EventRecord, MessageBody,
@@ -35,12 +37,12 @@ async fn a_user_id_lookup_outage_fails_only_pushes_and_pages_with_that_user() {
     node.memory().texts_are_away = true;
     node.push_item(of_ana.session_id, PushItem::Event(from_a_stranger(1)));
     node.push(of_bea.session_id, 2, "for somebody else");
-    assert!(matches!(bea.push().await, Push::New(_)));
-    assert!(matches!(ana.push().await, Push::Resync(_)));
+    assert_matches!(bea.push().await, Push::New(_));
+    assert_matches!(ana.push().await, Push::Resync(_));
 
     node.memory().history = vec![from_a_stranger(1)];
     let id = ana.send(&history()).await;
-    assert!(matches!(ana.reply(id).await, Reply::Error(error) if error.code == ErrorCode::Unavailable));
+    assert_matches!(ana.reply(id).await, Reply::Error(error) if error.code == ErrorCode::Unavailable);
 
     // A text that the store has lost does not hide the conversation.
     node.memory().texts_are_away = false;
@@ -48,7 +50,7 @@ async fn a_user_id_lookup_outage_fails_only_pushes_and_pages_with_that_user() {
     let Reply::HistoryPage(page) = ana.reply(id).await else { panic!("no page") };
     assert_eq!(page.events[0].sender_id, from_a_stranger(1).sender);
     node.push_item(of_ana.session_id, PushItem::Event(from_a_stranger(2)));
-    assert!(matches!(ana.push().await, Push::New(_)));
+    assert_matches!(ana.push().await, Push::New(_));
     cluster.stop().await;
 }
 

@@ -338,6 +338,8 @@ pub fn delivery_failed(taken: &Taken, why: &str) -> Option<WebhookJob> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     /// The test vector is from the documentation of the Standard Webhooks libraries.
@@ -361,8 +363,8 @@ mod tests {
             assert_eq!((why, Some(not_before)), (format!("the webhook receiver returned HTTP {status}"), wait));
             assert_eq!(judged(status, None), JobOutcome::again(format!("the webhook receiver returned HTTP {status}")));
         }
-        assert!(matches!(judged(429, None), JobOutcome::Again { not_before: TOO_MANY_WAIT, .. }));
-        assert!(matches!(judged(410, wait), JobOutcome::Never { .. }));
+        assert_matches!(judged(429, None), JobOutcome::Again { not_before: TOO_MANY_WAIT, .. });
+        assert_matches!(judged(410, wait), JobOutcome::Never { .. });
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The client of Web Push against a push service of one route: what it sends, and what it makes of the answers.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{assert_matches, net::SocketAddr, time::Duration};
 
 use axum::{
     Router,
@@ -225,9 +225,9 @@ async fn settings_with_which_nothing_can_be_sent_are_refused() {
         change(&mut settings);
         WebPush::new(settings).unwrap_err()
     };
-    assert!(matches!(refused(|settings| settings.contact.clear()), WebPushError::Contact));
-    assert!(matches!(refused(|settings| settings.app_scheme.clear()), WebPushError::Scheme));
-    assert!(matches!(refused(|settings| settings.vapid_private_key_pem.clear()), WebPushError::Key));
+    assert_matches!(refused(|settings| settings.contact.clear()), WebPushError::Contact);
+    assert_matches!(refused(|settings| settings.app_scheme.clear()), WebPushError::Scheme);
+    assert_matches!(refused(|settings| settings.vapid_private_key_pem.clear()), WebPushError::Key);
     let shown = format!("{:?}", settings(PrivateHosts::Refuse));
     assert!(!shown.contains("PRIVATE KEY"), "{shown}");
 }

@@ -9,6 +9,8 @@ mod restored_server;
 mod samples;
 mod sync;
 
+use std::assert_matches;
+
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Rev, Seq, SessionId, SlotCount, UserId};
 use tertulia_wire::client::{
     Ack, ClientEventKind, ClientInfo, Command, CommandId, ConversationRow, ErrorCode, ErrorReply, Event, EventPush,
@@ -77,7 +79,7 @@ impl Rig {
         assert_eq!(self.done.pop(), Some(Effect::Open));
         self.take(Input::Opened);
         let (id, hello) = self.sent.pop().expect("hello is said");
-        assert!(matches!(hello, Command::Hello(Hello { token: Some(_), .. })), "{hello:?}");
+        assert_matches!(hello, Command::Hello(Hello { token: Some(_), .. }));
         self.answer(id, welcome(ANA, rev));
         assert_eq!(self.notices.last(), Some(&Notice::Connection(Connection::Online)));
     }

@@ -116,6 +116,8 @@ fn add(to: &mut BTreeSet<UserId>, users: &[UserId], most: usize) {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -137,16 +139,10 @@ mod tests {
         let later = now + Duration::from_secs(2);
         assert!(!app_state.flush_timed_out(later));
         let again = app_state.replay(later);
-        assert!(
-            matches!(
-                &again[..],
-                [Input::Shown(one), Input::Watch(watched), Input::Met(met), Input::Stage(Stage::Background { flush_ms: 3_000 })]
-                if *one == shown && *watched == [bea] && *met == [ana]
-            ),
-            "{again:?}"
-        );
+        assert_matches!(&again[..], [Input::Shown(one), Input::Watch(watched), Input::Met(met), Input::Stage(Stage::Background { flush_ms: 3_000 })]
+                if *one == shown && *watched == [bea] && *met == [ana]);
         let late = now + Duration::from_secs(6);
         assert!(app_state.flush_timed_out(late) && !app_state.flush_timed_out(late), "once");
-        assert!(matches!(app_state.replay(late)[..], [.., Input::Stage(Stage::Offline)]));
+        assert_matches!(app_state.replay(late)[..], [.., Input::Stage(Stage::Offline)]);
     }
 }

@@ -5,6 +5,8 @@ mod disappear;
 mod files;
 mod full;
 
+use std::assert_matches;
+
 use rusqlite::Connection;
 use serde_json::json;
 use tertulia_client_engine::{Change, Payload, TakenEvents, WindowEnd};
@@ -113,7 +115,7 @@ fn a_queued_message_is_shown_as_pending_and_keeps_its_id_once_it_is_sent() {
     let mut store = store();
     let (command, id) = store.enqueue(draft("hola"), "t1", 5).expect("it is kept");
     let id = id.expect("a message");
-    assert!(matches!(command.payload, Payload::Ready(_)));
+    assert_matches!(command.payload, Payload::Ready(_));
     let list = store.reads().conversations(None, 10).expect("it is read");
     assert_eq!(list[0].newest.as_ref().map(|it| it.status), Some(MessageStatus::Pending));
     assert_eq!(store.reads().load().expect("it is read").outbox.len(), 1, "an engine that begins anew sends it");
@@ -213,11 +215,9 @@ fn a_conversations_timestamp_uses_the_local_clock_only_for_pending_messages() {
 #[test]
 fn an_invalid_command_is_rejected_on_enqueue_and_not_stored() {
     let mut store = store();
-    assert!(
-        matches!(store.enqueue(draft(""), "t1", 5), Err(EnqueueError::Invalid(error)) if error.code == ErrorCode::BadRequest)
-    );
+    assert_matches!(store.enqueue(draft(""), "t1", 5), Err(EnqueueError::Invalid(error)) if error.code == ErrorCode::BadRequest);
     let ping = Draft { command: Command::Ping, ..draft("") };
-    assert!(matches!(store.enqueue(ping, "t2", 5), Err(EnqueueError::NotAnEvent("ping"))));
+    assert_matches!(store.enqueue(ping, "t2", 5), Err(EnqueueError::NotAnEvent("ping")));
     assert!(shown(&store).is_empty());
 }
 
@@ -343,7 +343,7 @@ fn a_sync_row_that_contradicts_a_stored_event_marks_all_stored_history_as_unconf
         rev: Rev::new(9),
     };
     let contradicted = store.commit(std::slice::from_ref(&rows));
-    assert!(matches!(contradicted, Err(StoreError::Contradicted)), "{contradicted:?}");
+    assert_matches!(contradicted, Err(StoreError::Contradicted));
     let loaded = store.reads().load().expect("it is read");
     let held = loaded.conversations[0];
     assert_eq!((loaded.rev, held.is_unconfirmed), (Rev::ZERO, true));
@@ -368,12 +368,12 @@ fn a_database_of_another_user_or_a_newer_version_is_rejected() {
     let mut store = Store::open(&path, ANA).expect("it opens");
     store.enqueue(draft("hola"), "t1", 5).expect("it is kept");
     drop(store);
-    assert!(matches!(Store::open(&path, BEA), Err(StoreError::OtherUser { found: ANA })));
+    assert_matches!(Store::open(&path, BEA), Err(StoreError::OtherUser { found: ANA }));
     let mut store = Store::open(&path, ANA).expect("it opens again");
     assert_eq!(texts(&store), ["hola"]);
     store.connection().pragma_update(None, "user_version", 99).expect("it is set");
     drop(store);
-    assert!(matches!(Store::open(&path, ANA), Err(StoreError::TooNew { found: 99, .. })));
+    assert_matches!(Store::open(&path, ANA), Err(StoreError::TooNew { found: 99, .. }));
 }
 
 #[test]

@@ -117,6 +117,8 @@ pub fn backoff(failures: u32, random: f64) -> Duration {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tertulia_shard_map::{Rev, UserId};
     use tertulia_wire::cluster::{Attached, ProfileRecord};
 
@@ -165,7 +167,7 @@ mod tests {
             let (rev, in_large_group) = (Rev::ZERO, false);
             judge(Ok(CallReply::Attach(Attached { rev, in_large_group, profile, epoch })), EPOCH)
         };
-        assert!(matches!(attached(EPOCH), AttemptOutcome::Answered(CallReply::Attach(_))));
+        assert_matches!(attached(EPOCH), AttemptOutcome::Answered(CallReply::Attach(_)));
         for other in [3, 5] {
             let attempt_outcome = attached(Epoch::new(other));
             assert_eq!(attempt_outcome, AttemptOutcome::Hold { reason: HoldReason::OtherEpoch, newer: None });

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
-use std::{collections::HashSet, time::Duration};
+use std::{assert_matches, collections::HashSet, time::Duration};
 
 use tertulia_queue::{
     Consumer, Depth, Failed, Job, JobStage, JobState, JobStatus, Operator, Prober, Producer, QueueError, QueueName,
@@ -116,7 +116,7 @@ async fn a_failed_job_is_retried_with_backoff_and_then_dead_lettered() {
     assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [JobStatus::Final]);
     assert_eq!(operator.depth().await.unwrap(), Depth::default());
     for gone in [operator.retry("a").await, operator.discard("a").await, operator.show("b").await.map(drop)] {
-        assert!(matches!(gone, Err(QueueError::NoSuchJob)), "{gone:?}");
+        assert_matches!(gone, Err(QueueError::NoSuchJob));
     }
 }
 
@@ -132,7 +132,7 @@ async fn the_oldest_dead_letters_make_room_for_new_ones() {
         assert_eq!(worker.give_up(&one(&worker).await, "never").await.unwrap(), Failed::Dead { forgotten });
     }
     assert_eq!(operator.dead_ids().await.unwrap(), ["2", "3", "4"]);
-    assert!(matches!(operator.show("1").await, Err(QueueError::NoSuchJob)));
+    assert_matches!(operator.show("1").await, Err(QueueError::NoSuchJob));
     assert_eq!(producer.offer(&[job("1")]).await.unwrap(), [JobStatus::Final], "nobody does it once more");
 }
 
@@ -266,8 +266,8 @@ async fn a_full_redis_rejects_new_jobs_but_lets_existing_ones_finish() {
     producer.offer(&[job("a"), job("b")]).await.unwrap();
     let first = worker.take(1).await.unwrap().remove(0);
     run(&client, &["CONFIG", "SET", "maxmemory", "1"]).await;
-    assert!(matches!(producer.offer(&[job("c")]).await, Err(QueueError::Full)));
-    assert!(matches!(worker.fail(&first, "no", Duration::ZERO).await, Err(QueueError::Full)));
+    assert_matches!(producer.offer(&[job("c")]).await, Err(QueueError::Full));
+    assert_matches!(worker.fail(&first, "no", Duration::ZERO).await, Err(QueueError::Full));
     worker.finish(&first).await.unwrap();
     let second = one(&worker).await;
     worker.finish(&second).await.unwrap();

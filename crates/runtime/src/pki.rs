@@ -218,7 +218,7 @@ pub(crate) fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use std::{assert_matches, collections::BTreeMap};
 
     use tertulia_shard_map::{NodeId, RouterId};
 
@@ -296,7 +296,7 @@ mod tests {
         let before = files(dir.path());
         pki.add_issuer().unwrap();
         let named = DevPki::create(dir.path(), Some(&prod), [PeerName::Operator]);
-        assert!(matches!(named, Err(PkiError::EarlierIssuer(_))), "{named:?}");
+        assert_matches!(named, Err(PkiError::EarlierIssuer(_)));
         assert_eq!(files(dir.path()), before);
     }
 
@@ -310,7 +310,7 @@ mod tests {
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
         let [ca_key, away] = [CA_KEY_FILE, "away"].map(|name| dir.path().join(name));
         fs::rename(&ca_key, &away).unwrap();
-        assert!(matches!(pki.add_issuer(), Err(PkiError::ForeignAuthority(_))));
+        assert_matches!(pki.add_issuer(), Err(PkiError::ForeignAuthority(_)));
         fs::rename(away, ca_key).unwrap();
         pki.add_issuer().unwrap();
         assert!(issuer::Issuer::load(pki.files()).unwrap().unwrap().expires_at() > unix_time() + RENEWED_WITHIN);

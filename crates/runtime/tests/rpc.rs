@@ -5,6 +5,7 @@
 mod support;
 
 use std::{
+    assert_matches,
     sync::Arc,
     task::Poll,
     time::{Duration, Instant},
@@ -398,7 +399,7 @@ async fn a_process_below_the_clusters_level_exits_without_making_a_call() {
     let client = router.client_of(&node, Class::Data);
     assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
     let ended = timeout(SOON, router.supervisor.wait_for_end()).await.unwrap().unwrap();
-    assert!(matches!(&ended, ExitReason::TaskFailed { task } if task == "membership"), "{ended:?}");
+    assert_matches!(&ended, ExitReason::TaskFailed { task } if task == "membership");
     assert!(node.service.calls.lock().unwrap().is_empty());
 }
 
@@ -442,7 +443,7 @@ async fn roles_of_one_process_reach_each_other_through_memory() {
     assert!(received == expected, "notices are missing or out of order");
 
     let mut state = client.watch_state();
-    assert!(matches!(*state.borrow_and_update(), LinkState::Up { generation: 1 }));
+    assert_matches!(*state.borrow_and_update(), LinkState::Up { generation: 1 });
     node.stop().await;
     timeout(SOON, state.wait_for(|state| *state == LinkState::Down)).await.unwrap().unwrap();
     assert!(client.call(echo(2), LONG_TIMEOUT).await.is_err());

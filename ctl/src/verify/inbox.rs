@@ -181,6 +181,8 @@ impl Compared {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn at(seq: u64) -> Position {
@@ -231,17 +233,17 @@ mod tests {
         for last in 3..=5 {
             assert_eq!(judged(&due(3), row(last), due(5)), RowVerdict::Right, "{last}");
         }
-        assert!(matches!(judged(&due(3), row(2), due(5)), RowVerdict::Behind(_)));
-        assert!(matches!(judged(&due(3), row(6), due(5)), RowVerdict::Wrong(_)));
+        assert_matches!(judged(&due(3), row(2), due(5)), RowVerdict::Behind(_));
+        assert_matches!(judged(&due(3), row(6), due(5)), RowVerdict::Wrong(_));
     }
 
     #[test]
     fn a_missing_inbox_row_is_judged_behind_and_one_whose_member_just_left_is_judged_changing() {
         let observation = Observation { row: None, now: due(3), last: at(3), read: at(1) };
-        assert!(matches!(judge(&due(3), &observation), RowVerdict::Behind(_)));
+        assert_matches!(judge(&due(3), &observation), RowVerdict::Behind(_));
         let left = ExpectedRow { left_seq: Some(Seq::new(3)), ..due(3) };
         assert_eq!(judged(&due(3), row(3), left), RowVerdict::Changing);
-        assert!(matches!(judged(&left, row(3), left), RowVerdict::Behind(_)));
+        assert_matches!(judged(&left, row(3), left), RowVerdict::Behind(_));
         assert_eq!(judged(&left, Row { left_seq: Some(Seq::new(3)), ..row(3) }, left), RowVerdict::Right);
     }
 
@@ -273,7 +275,7 @@ mod tests {
         let partial = ExpectedRow { others: Others::AtMost, ..due(3) };
         assert_eq!(judged(&partial, Row { others_delivered_seq: Seq::ZERO, ..row(3) }, partial), RowVerdict::Right);
         let more = Row { others_delivered_seq: Seq::new(2), ..row(3) };
-        assert!(matches!(judged(&partial, more, partial), RowVerdict::Wrong(_)));
+        assert_matches!(judged(&partial, more, partial), RowVerdict::Wrong(_));
     }
 
     #[test]
@@ -281,8 +283,8 @@ mod tests {
         let large = ExpectedRow { large: true, others: Others::AtMost, ..due(9) };
         let partial = Row { large: true, ..row(4) };
         assert_eq!(judged(&large, partial, large), RowVerdict::Right);
-        assert!(matches!(judged(&large, Row { large: false, ..partial }, large), RowVerdict::Behind(_)));
-        assert!(matches!(judged(&large, Row { large: true, ..row(10) }, large), RowVerdict::Wrong(_)));
+        assert_matches!(judged(&large, Row { large: false, ..partial }, large), RowVerdict::Behind(_));
+        assert_matches!(judged(&large, Row { large: true, ..row(10) }, large), RowVerdict::Wrong(_));
     }
 
     #[test]
@@ -295,7 +297,7 @@ mod tests {
     fn a_rows_read_count_may_exceed_the_expected_one_only_by_messages_sent_on_the_users_behalf() {
         let due = ExpectedRow { not_reading: 1, ..due(3) };
         let read = |number| judged(&due, Row { read_message_no: MessageNo::new(number), ..row(3) }, due);
-        assert!(matches!([0, 2, 3].map(read), [RowVerdict::Wrong(_), RowVerdict::Right, RowVerdict::Wrong(_)]));
+        assert_matches!([0, 2, 3].map(read), [RowVerdict::Wrong(_), RowVerdict::Right, RowVerdict::Wrong(_)]);
     }
 
     #[test]

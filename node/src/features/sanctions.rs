@@ -37,6 +37,8 @@ fn treatment(sender: &ProfileFields, conversation: ConversationId, now_ms: i64) 
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tertulia_shard_map::UserId;
 
     use super::*;
@@ -47,6 +49,6 @@ mod tests {
             treatment(&ProfileFields { merged_into, ..ProfileFields::default() }, ConversationId::from_u128(1), 1)
         };
         assert!(of(None).is_none());
-        assert!(matches!(of(Some(UserId::from_u128(2))), Some(Treatment::Withheld)));
+        assert_matches!(of(Some(UserId::from_u128(2))), Some(Treatment::Withheld));
     }
 }

@@ -101,7 +101,7 @@ pub(super) fn refusal(error: &ErrorReply) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::VecDeque;
+    use std::{assert_matches, collections::VecDeque};
 
     use bytes::Bytes;
 
@@ -136,7 +136,7 @@ mod tests {
         assert_eq!(command(&text(r#"["ping",null]"#)), Ok(Command::Ping));
         assert_eq!(command(&text(r#"["ping",{}]"#)), Ok(Command::Ping));
         let sync = command(&text(r#" [ "sync" , {"rev": 3} ] "#)).unwrap();
-        assert!(matches!(&sync, Command::Sync(query) if query.rev == Rev::new(3)), "{sync:?}");
+        assert_matches!(&sync, Command::Sync(query) if query.rev == Rev::new(3));
     }
 
     #[test]

@@ -1,6 +1,9 @@
 //! Buckets that are down, refuse requests or send invalid responses.
 
-use std::time::{Duration, Instant};
+use std::{
+    assert_matches,
+    time::{Duration, Instant},
+};
 
 use serde_json::json;
 use tertulia_wire::client::{Format, Reply};
@@ -106,7 +109,7 @@ async fn a_faulty_object_store_causes_a_retryable_503_and_blocks_no_messages() {
         let (completed, ()) = tokio::join!(ana.complete(&announced, "a.png"), async {
             let (mut session, _) = TestClient::sign_in(cluster.router.address, "ana", Format::Json).await;
             let id = session.send(&message(user("bea"), "t", "hello")).await;
-            assert!(matches!(session.reply(id).await, Reply::Ack(_)));
+            assert_matches!(session.reply(id).await, Reply::Ack(_));
             assert!(start.elapsed() < Duration::from_secs(2), "{what}: a message waits for the store");
         });
         assert_eq!(completed.problem(503), "unavailable", "{what}");

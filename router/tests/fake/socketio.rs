@@ -1,6 +1,6 @@
 //! A Socket.IO client that speaks in frames, so that a test sees each of them.
 
-use std::net::SocketAddr;
+use std::{assert_matches, net::SocketAddr};
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
@@ -60,7 +60,7 @@ impl SocketIoClient {
     pub async fn sign_in(address: SocketAddr, name: &str) -> (Self, Value) {
         let auth = json!({"token": token(address, name).await});
         let (mut client, answer) = Self::connect(address, auth).await;
-        assert!(matches!(answer, Packet::Connected(_)), "{answer:?}");
+        assert_matches!(answer, Packet::Connected(_));
         match client.next().await {
             Packet::Event(kind, welcome) if kind == "welcome" => (client, welcome),
             other => panic!("no welcome: {other:?}"),

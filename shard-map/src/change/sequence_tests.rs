@@ -1,6 +1,6 @@
 //! Any sequence of changes, valid or not.
 
-use std::collections::HashMap;
+use std::{assert_matches, collections::HashMap};
 
 use proptest::{prelude::*, sample::Index};
 
@@ -169,7 +169,7 @@ fn assert_moves_are_lawful(before: &ShardMap, change: &Change, next: &ShardMap) 
         }
         Change::EndMove { id } => {
             let ended = moves.remove(id).expect("it had begun");
-            assert!(matches!(ended.step, MoveStep::Flipped | MoveStep::Aborted(_)));
+            assert_matches!(ended.step, MoveStep::Flipped | MoveStep::Aborted(_));
             moves
         }
         Change::SealMove { id } | Change::FlipMove { id } | Change::AbortMove { id, .. } => {

@@ -1,5 +1,7 @@
 //! Encrypted files, and how their keys travel.
 
+use std::assert_matches;
+
 use tertulia_client_store::{DecryptState, ENCRYPTED_FILE_TYPE};
 use tertulia_wire::{
     client::{Command, EditMessage, Event, FileAttachment, SendMessage},
@@ -109,5 +111,5 @@ fn a_file_key_is_kept_while_its_message_is_queued_and_encrypting_fails_without_t
     ana.encryption.seal(ana.store.connection(), (order, direct()), &waits, &[ANA], ana.now_ms).unwrap();
     let (order, late) = ana.draft(direct(), Command::Send(abandoned));
     let sealed = ana.encryption.seal(ana.store.connection(), (order, direct()), &late, &[ANA], ana.now_ms);
-    assert!(matches!(sealed, Err(SealError::NoFileKey)));
+    assert_matches!(sealed, Err(SealError::NoFileKey));
 }

@@ -1,5 +1,7 @@
 //! Encrypting messages, and which ciphertexts are accepted.
 
+use std::assert_matches;
+
 use tertulia_client_engine::{Change, TakenEvents, WindowEnd};
 use tertulia_client_store::DecryptState;
 use tertulia_shard_map::{ConversationId, Seq};
@@ -236,10 +238,10 @@ fn encrypting_an_empty_or_oversized_message_fails_and_creates_no_session() {
     let long = Command::Send(SendMessage { conversation_id: Some(direct()), ..long });
     let (order, command) = ana.draft(direct(), long);
     let sealed = ana.encryption.seal(ana.store.connection(), (order, direct()), &command, &[ANA], ana.now_ms);
-    assert!(matches!(sealed, Err(SealError::TooLong)));
+    assert_matches!(sealed, Err(SealError::TooLong));
     let none = Command::Send(SendMessage::default());
     let sealed = ana.encryption.seal(ana.store.connection(), (order, direct()), &none, &[ANA], ana.now_ms);
-    assert!(matches!(sealed, Err(SealError::NoText(_))));
+    assert_matches!(sealed, Err(SealError::NoText(_)));
     let sessions: i64 =
         ana.store.connection().query_row("SELECT count(*) FROM encryption_outbound", [], |row| row.get(0)).unwrap();
     assert_eq!(sessions, 0, "nothing has happened");

@@ -1,5 +1,7 @@
 //! Trust on first use, and safety numbers.
 
+use std::assert_matches;
+
 use tertulia_wire::client::{Command, SendMessage};
 
 use crate::{
@@ -124,7 +126,7 @@ fn stored_keys_open_only_with_their_original_pickle_key() {
     let mut ana = Phone::new(&mut server, ANA);
     let device = ana.address().device;
     let wrong = Encryption::open(ana.store.connection(), ANA, PickleKey::new([8; 32]));
-    assert!(matches!(wrong, Err(EncryptionError::WrongKey)));
+    assert_matches!(wrong, Err(EncryptionError::WrongKey));
     let again = Encryption::open(ana.store.connection(), ANA, PickleKey::new([7; 32])).unwrap();
     assert_eq!(again.device(), device);
     again.erase(ana.store.connection()).unwrap();

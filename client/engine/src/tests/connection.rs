@@ -1,5 +1,7 @@
 //! Connecting, pings, tokens and reconnecting.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -7,7 +9,7 @@ fn the_client_pings_a_silent_server_and_disconnects_on_timeout() {
     let mut rig = Rig::online(0);
     rig.wait(1);
     assert_eq!(rig.now, Moment::from_ms(PING_MS * 3 / 2));
-    assert!(matches!(rig.sent.pop(), Some((_, Command::Ping))));
+    assert_matches!(rig.sent.pop(), Some((_, Command::Ping)));
     rig.wait(1);
     assert_eq!(rig.done.pop(), Some(Effect::Close));
     rig.wait(1);

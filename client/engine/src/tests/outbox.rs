@@ -1,5 +1,7 @@
 //! Sending and retrying outbox commands.
 
+use std::assert_matches;
+
 use tertulia_wire::client::{DeleteMessage, KeepConversation, KeptChange};
 
 use super::{
@@ -112,7 +114,7 @@ fn a_no_change_error_counts_as_success() {
     rig.take(Input::Enqueued(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
     rig.enqueue(2, "2");
     let (id, command) = rig.sent.pop().expect("it is said");
-    assert!(matches!(command, Command::Delete(_)), "{command:?}");
+    assert_matches!(command, Command::Delete(_));
     // Another device of the user has already deleted the message.
     rig.answer(id, error(ErrorCode::NoChange));
     assert_eq!(rig.changes.last(), Some(&Change::Settled { order }));
@@ -131,7 +133,7 @@ fn a_background_flush_sends_the_outbox_and_goes_idle_or_times_out() {
     while !rig.notices.contains(&Notice::Flushed { settled: true }) && rig.engine.wakes_at().is_some() {
         rig.wait(1);
         while let Some((id, command)) = rig.sent.pop() {
-            assert!(matches!(command, Command::Sync(_)), "{command:?}");
+            assert_matches!(command, Command::Sync(_));
             let page = SyncPage {
                 conversations: Vec::new(),
                 rev: Rev::new(1),

@@ -1,5 +1,7 @@
 //! Syncing the list, and fetching history and profiles.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -43,9 +45,7 @@ fn catch_up_batches_history_by_slot_and_refetches_omitted_conversations_singly()
     let taken = rig.changes.iter().filter(|change| matches!(change, Change::Take(_))).count();
     assert_eq!(taken, 2);
     let alone = rig.sent.iter().filter(|(_, command)| matches!(command, Command::History(_)));
-    assert!(
-        matches!(alone.collect::<Vec<_>>()[..], [(_, Command::History(query))] if query.conversation_id == together[1])
-    );
+    assert_matches!(alone.collect::<Vec<_>>()[..], [(_, Command::History(query))] if query.conversation_id == together[1]);
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn sync_reads_all_pages_and_restarts_on_a_reset() {
     };
     let asked = |rig: &mut Rig, rev: u64| {
         let (id, command) = rig.sent.pop().expect("something is asked");
-        assert!(matches!(&command, Command::Sync(query) if query.rev == Rev::new(rev)), "{command:?}");
+        assert_matches!(&command, Command::Sync(query) if query.rev == Rev::new(rev));
         id
     };
     let id = asked(&mut rig, 0);

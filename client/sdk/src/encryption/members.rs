@@ -136,6 +136,8 @@ impl Members {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use serde_json::json;
     use tertulia_client_engine::Order;
     use tertulia_shard_map::EventId;
@@ -157,7 +159,7 @@ mod tests {
             Some(Input::Request { ticket, .. }) => ticket,
             other => panic!("{other:?}"),
         };
-        assert!(matches!(members.of(group, &mut inputs), Known::Soon));
+        assert_matches!(members.of(group, &mut inputs), Known::Soon);
         let first = asked(&mut inputs);
         let left = json!({
             "id": EventId::from_u128(1), "conversation_id": group, "seq": 2, "message_no": 1, "kind": "left",
@@ -166,9 +168,9 @@ mod tests {
         let event = serde_json::from_value(left).expect("an event");
         members.observe(&[Change::Acked { order: Order(1), event: Box::new(event) }]);
         members.answered(first, answer(&[ana, bea]), &mut inputs);
-        assert!(matches!(members.of(group, &mut inputs), Known::Soon));
+        assert_matches!(members.of(group, &mut inputs), Known::Soon);
         let second = asked(&mut inputs);
         members.answered(second, answer(&[ana]), &mut inputs);
-        assert!(matches!(members.of(group, &mut inputs), Known::Members(known) if known == [ana]));
+        assert_matches!(members.of(group, &mut inputs), Known::Members(known) if known == [ana]);
     }
 }

@@ -297,6 +297,8 @@ impl Encrypter {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tertulia_client_encryption::{Encryption, PickleKey};
     use tertulia_client_engine::{Input, SealFailure};
     use tertulia_client_store::Draft;
@@ -326,7 +328,7 @@ mod tests {
 
         let (answer, answered) = std::sync::mpsc::sync_channel(1);
         encrypter.handle_request(KeysRequest::Published { answer }, &mut store);
-        assert!(matches!(answered.try_recv(), Ok(Err(ClientError::Refused(error))) if error == refused));
+        assert_matches!(answered.try_recv(), Ok(Err(ClientError::Refused(error))) if error == refused);
         let (answer, answered) = std::sync::mpsc::sync_channel(1);
         let device = tertulia_shard_map::KeyDeviceId::from_u128(7);
         encrypter.handle_request(
@@ -376,6 +378,6 @@ mod tests {
         let refused = ErrorReply::new(ErrorCode::Unauthorized, "because");
         encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused))), &mut store).unwrap();
         let (inputs, _) = encrypter.take();
-        assert!(matches!(&inputs[..], [Input::NotSealed { failure: SealFailure::Later(_), .. }]), "{inputs:?}");
+        assert_matches!(&inputs[..], [Input::NotSealed { failure: SealFailure::Later(_), .. }]);
     }
 }

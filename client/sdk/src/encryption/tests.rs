@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
-use std::{fs, time::Duration};
+use std::{assert_matches, fs, time::Duration};
 
 use tertulia_client_encryption::{Encryption, PickleKey};
 use tertulia_client_store::Store;
@@ -114,7 +114,7 @@ fn forget_keys_recovers_from_a_lost_key_file_and_keeps_unsent_messages() {
     client.send_to(ANA, "kept").unwrap();
     client.close();
     fs::remove_file(folder.path().join("ana.db.key")).unwrap();
-    assert!(matches!(open(), Err(ClientError::KeyFile(_))));
+    assert_matches!(open(), Err(ClientError::KeyFile(_)));
 
     Client::forget_keys(&database, ANA).unwrap();
     let client = open().unwrap();

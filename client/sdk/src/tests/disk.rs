@@ -2,7 +2,7 @@
 //! with disks that are really full.
 
 use std::{
-    fs,
+    assert_matches, fs,
     time::{Duration, Instant},
 };
 
@@ -56,7 +56,7 @@ fn a_send_on_a_full_disk_fails_and_stores_nothing() {
     // `messages` is written after `outbox`, in the same transaction.
     phone.fill("messages");
     let refused = phone.client.send_to(BEA, "hola").unwrap_err();
-    assert!(matches!(refused, ClientError::Store(_)), "{refused:?}");
+    assert_matches!(refused, ClientError::Store(_));
     until(&mut changes, "the app to be told", is_failure);
     let client = &phone.client;
     assert_eq!((client.waiting().unwrap(), client.messages(conversation, None, 10).unwrap().len()), (0, 0));
@@ -74,11 +74,11 @@ fn a_full_outbox_refuses_commands_until_there_is_room() {
          WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {OUTBOX_MAX}) \
          SELECT zeroblob(16), 'x' || i, '', 1, 1 FROM n"
     ));
-    assert!(matches!(phone.client.send_to(BEA, "hola"), Err(ClientError::OutboxFull)));
+    assert_matches!(phone.client.send_to(BEA, "hola"), Err(ClientError::OutboxFull));
     assert!(phone.client.messages(phone.client.direct(BEA), None, 10).unwrap().is_empty());
     phone.run("DELETE FROM outbox WHERE place = 1");
     phone.client.send_to(BEA, "hola").unwrap();
-    assert!(matches!(phone.client.send_to(BEA, "hola again"), Err(ClientError::OutboxFull)));
+    assert_matches!(phone.client.send_to(BEA, "hola again"), Err(ClientError::OutboxFull));
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn on_a_full_disk_the_client_reports_the_failure_goes_offline_and_reconnects_onc
     let first = server.wait_for(0, "a greeting", |command| matches!(command, Command::Hello(_)));
     let asked_at = Instant::now();
     let answer = phone.client.members(phone.client.direct(BEA));
-    assert!(matches!(answer, Err(ClientError::Offline)), "{answer:?}");
+    assert_matches!(answer, Err(ClientError::Offline));
     assert!(asked_at.elapsed() < Duration::from_secs(1), "at once");
     phone.make_room();
     // A successful write shows that the disk has room, and ends the backoff.
@@ -142,7 +142,7 @@ fn reading_a_broken_database_is_retried_and_does_not_block_closing_the_client() 
     let closed_at = Instant::now();
     phone.client.close();
     assert!(closed_at.elapsed() < Duration::from_secs(2));
-    assert!(matches!(phone.client.send_to(BEA, "too late"), Err(ClientError::Closed)));
+    assert_matches!(phone.client.send_to(BEA, "too late"), Err(ClientError::Closed));
 }
 
 #[test]

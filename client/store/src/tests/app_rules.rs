@@ -1,5 +1,7 @@
 //! Clearing, deletion, silent messages, the badge, and the migration that brings them.
 
+use std::assert_matches;
+
 use tertulia_wire::client::{ConversationPreview, KeepConversation, KeptChange};
 
 use super::*;
@@ -75,7 +77,7 @@ fn clearing_history_works_offline_cannot_be_undone_and_keeps_unsent_messages() {
     store.commit(&[taken(vec![message(1, "one"), message(2, "two"), edit], None, WindowEnd::After)]).unwrap();
     store.enqueue(draft("unsent"), "t1", 5).unwrap();
     let up_to = |seq| KeptChange { cleared_seq: Some(Seq::new(seq)), ..KeptChange::default() };
-    assert!(matches!(keep(&mut store, up_to(4)), Err(EnqueueError::Invalid(_))));
+    assert_matches!(keep(&mut store, up_to(4)), Err(EnqueueError::Invalid(_)));
     keep(&mut store, up_to(1)).unwrap();
     keep(&mut store, up_to(0)).unwrap();
     assert_eq!(texts(&store), ["two", "-", "unsent"]);

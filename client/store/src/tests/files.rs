@@ -1,5 +1,7 @@
 //! Files in the outbox, and the push registration.
 
+use std::assert_matches;
+
 use rusqlite::Connection;
 use serde_json::json;
 use tertulia_client_engine::{Order, Payload};
@@ -57,7 +59,7 @@ fn a_0_2_0_database_keeps_its_outbox_and_a_message_with_files_waits_for_their_up
 
     let uploaded = vec![FileAttachment { key: "real".into(), ..photo().stand_in() }];
     let command = store.finish_uploads(order, uploaded.clone()).unwrap().unwrap();
-    assert!(matches!(&command, Command::Send(it) if it.attachments == uploaded));
+    assert_matches!(&command, Command::Send(it) if it.attachments == uploaded);
     assert_eq!(payloads(&store)[1], Payload::Ready(Box::new(command)));
     assert!(store.withdraw(order).unwrap().is_none(), "the server may have it");
 }
@@ -67,9 +69,9 @@ fn a_message_whose_files_do_not_fit_the_outbox_or_the_disk_is_not_stored() {
     let mut store = store();
     queue(&mut store, "first", &[photo()]).unwrap();
     let huge = NewFile { bytes: vec![0; OUTBOX_FILE_BYTES_MAX as usize - 300_000], thumbnail: None, ..photo() };
-    assert!(matches!(queue(&mut store, "huge", &[huge]), Err(EnqueueError::Full)));
+    assert_matches!(queue(&mut store, "huge", &[huge]), Err(EnqueueError::Full));
     store.connection().pragma_update(None, "max_page_count", 1).unwrap();
-    assert!(matches!(queue(&mut store, "second", &[photo()]), Err(EnqueueError::Store(_))));
+    assert_matches!(queue(&mut store, "second", &[photo()]), Err(EnqueueError::Store(_)));
     assert_eq!(payloads(&store).len(), 1);
     assert_eq!(store.reads().messages(conversation(), None, 9).unwrap().len(), 1);
 }

@@ -1,5 +1,7 @@
 //! A full disk, at each page of a write, and a full outbox. Nothing is stored partly, and a retry is stored once.
 
+use std::assert_matches;
+
 use rusqlite::{ErrorCode as SqliteCode, types::Value};
 use tertulia_client_engine::Order;
 
@@ -121,7 +123,7 @@ fn a_full_outbox_rejects_new_commands_until_one_is_sent() {
     store.connection().execute(many, [OUTBOX_MAX as i64]).expect("they are put there");
     let last = enqueue(&mut store, "the last", "t2").expect("there is room for one");
     let before = held(&mut store);
-    assert!(matches!(store.enqueue(draft("too many"), "t3", 5), Err(EnqueueError::Full)));
+    assert_matches!(store.enqueue(draft("too many"), "t3", 5), Err(EnqueueError::Full));
     assert_eq!(held(&mut store), before, "nothing of it is kept");
     assert_eq!(texts(&store), ["the first", "the last"]);
 
@@ -130,12 +132,12 @@ fn a_full_outbox_rejects_new_commands_until_one_is_sent() {
     store.commit(&[acked, taken(vec![own], None, WindowEnd::After)]).expect("committed");
     let next = enqueue(&mut store, "one more", "t3").expect("there is room for one again");
     assert!(next > last, "after what was said before");
-    assert!(matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full)));
+    assert_matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full));
     // A failed command counts towards the limit until the user retries or withdraws it.
     store
         .commit(&[Change::Failed { order: next, error: ErrorReply::new(ErrorCode::Blocked, "because") }])
         .expect("committed");
-    assert!(matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full)));
+    assert_matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full));
     assert!(store.withdraw(next).expect("it is kept").is_some());
     enqueue(&mut store, "in its place", "t4").expect("there is room for one again");
 }

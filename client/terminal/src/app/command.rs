@@ -238,6 +238,8 @@ fn usage(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn command(text: &str) -> Command {
@@ -266,9 +268,9 @@ mod tests {
 
     #[test]
     fn an_invalid_command_shows_its_usage() {
-        assert!(matches!(Line::of("/dm"), Line::Wrong(reason) if reason.starts_with("/dm NAME")));
-        assert!(matches!(Line::of("/group team"), Line::Wrong(reason) if reason.contains("a,b,c")));
-        assert!(matches!(Line::of("/nonsense"), Line::Wrong(reason) if reason.contains("/help")));
+        assert_matches!(Line::of("/dm"), Line::Wrong(reason) if reason.starts_with("/dm NAME"));
+        assert_matches!(Line::of("/group team"), Line::Wrong(reason) if reason.contains("a,b,c"));
+        assert_matches!(Line::of("/nonsense"), Line::Wrong(reason) if reason.contains("/help"));
     }
 
     #[test]
@@ -282,7 +284,7 @@ mod tests {
     fn a_recovery_key_of_several_lines_is_never_sent() {
         assert_eq!(command("/restore ABCD-EFGH\n  JKMN-PQRS\n"), Command::Restore("ABCD-EFGH\n  JKMN-PQRS".into()));
         assert_eq!(command("/restore\nABCD"), Command::Restore("ABCD".into()));
-        assert!(matches!(Line::of("/restore"), Line::Wrong(_)));
+        assert_matches!(Line::of("/restore"), Line::Wrong(_));
     }
 
     #[test]

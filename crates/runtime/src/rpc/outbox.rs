@@ -166,6 +166,8 @@ const fn can_wait(frame: &Frame) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tertulia_wire::{SpanId, Trace, TraceId, cluster::decode_frame};
 
     use super::*;
@@ -223,7 +225,7 @@ mod tests {
     async fn a_full_outbox_rejects_calls_but_accepts_answers_until_it_is_drained() {
         let outbox = Outbox::new(16, Version::NEWEST);
         while outbox.push(&call(1), Bound::Limited).is_ok() {}
-        assert!(matches!(outbox.push(&call(1), Bound::Limited), Err(PushError::Full)));
+        assert_matches!(outbox.push(&call(1), Bound::Limited), Err(PushError::Full));
         outbox.push(&Frame::Answer { id: 1, answer: CallReply::Ping }, Bound::Unlimited).unwrap();
         outbox.next_batch().await.unwrap();
         outbox.below_limit().await;
@@ -235,7 +237,7 @@ mod tests {
         let outbox = Outbox::new(1024, Version::NEWEST);
         outbox.push(&call(1), Bound::Limited).unwrap();
         outbox.close();
-        assert!(matches!(outbox.push(&call(2), Bound::Limited), Err(PushError::Closed)));
+        assert_matches!(outbox.push(&call(2), Bound::Limited), Err(PushError::Closed));
         assert!(outbox.next_batch().await.is_some());
         assert!(outbox.next_batch().await.is_none());
         assert!(outbox.next_batch().await.is_none());

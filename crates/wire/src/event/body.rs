@@ -139,6 +139,8 @@ pub fn decode_group(bytes: &[u8]) -> Result<GroupBody, BodyError> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tertulia_shard_map::EventId;
 
     use super::*;
@@ -207,10 +209,10 @@ mod tests {
 
     #[test]
     fn a_body_of_another_format_or_of_none_is_refused() {
-        assert!(matches!(decode_message(b""), Err(BodyError::Empty)));
-        assert!(matches!(decode_message(b"\x02\x81\xa1c\xa2hi"), Err(BodyError::UnknownFormat(2))));
-        assert!(matches!(decode_message(b"\x01"), Err(BodyError::Malformed(_))));
-        assert!(matches!(decode_message(b"\x01\x81\xa1c\xa2h"), Err(BodyError::Malformed(_))));
+        assert_matches!(decode_message(b""), Err(BodyError::Empty));
+        assert_matches!(decode_message(b"\x02\x81\xa1c\xa2hi"), Err(BodyError::UnknownFormat(2)));
+        assert_matches!(decode_message(b"\x01"), Err(BodyError::Malformed(_)));
+        assert_matches!(decode_message(b"\x01\x81\xa1c\xa2h"), Err(BodyError::Malformed(_)));
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! `rmp-serde` is the oracle: the reader takes all that it writes, and nothing that it refuses.
 
-use std::collections::BTreeMap;
+use std::{assert_matches, collections::BTreeMap};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,7 @@ fn a_value_that_is_cut_short_or_has_an_item_too_many_is_refused() {
     for bytes in encodings(&samples().nth(1).unwrap()) {
         assert!((0..bytes.len()).all(|length| read::<Sample>(&bytes[..length]).is_err()));
     }
-    assert!(matches!(read::<(u8, u8)>(b"\x93\x01\x02\x03"), Err(Error::LengthMismatch(2))));
+    assert_matches!(read::<(u8, u8)>(b"\x93\x01\x02\x03"), Err(Error::LengthMismatch(2)));
 }
 
 #[test]
@@ -94,8 +94,8 @@ fn nesting_is_bounded() {
 
     let nested = |depth| [vec![0x91; depth], vec![0x90]].concat();
     assert!(read::<Nest>(&nested(60)).is_ok());
-    assert!(matches!(read::<Nest>(&nested(100_000)), Err(Error::DepthLimitExceeded)));
-    assert!(matches!(read::<serde_json::Value>(&nested(100_000)), Err(Error::DepthLimitExceeded)));
+    assert_matches!(read::<Nest>(&nested(100_000)), Err(Error::DepthLimitExceeded));
+    assert_matches!(read::<serde_json::Value>(&nested(100_000)), Err(Error::DepthLimitExceeded));
 }
 
 #[test]

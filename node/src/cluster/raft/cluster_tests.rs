@@ -1,6 +1,6 @@
 //! Tests of consensus among three members while one is down, lagging, partitioned or sent invalid requests.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{assert_matches, collections::BTreeMap, sync::Arc, time::Duration};
 
 use tertulia_runtime::tasks::Supervisor;
 use tertulia_shard_map::{ChangeRefused, ClusterId, Incarnation, MapVersion, NodeId, ShardMap};
@@ -38,7 +38,7 @@ async fn a_change_through_any_member_reaches_the_map_of_all() {
 
     let read = cluster.members[&leader].raft.read_linearizable().await.unwrap();
     assert_eq!(read.map(|map| map.version()), Some(version));
-    assert!(matches!(follower.read_linearizable().await, Err(ProposeError::NotLeader { .. })));
+    assert_matches!(follower.read_linearizable().await, Err(ProposeError::NotLeader { .. }));
     cluster.stop().await;
 }
 
@@ -137,8 +137,8 @@ async fn a_leader_that_is_cut_off_commits_nothing() {
 
     let minority = cluster.members[&cut_off].raft.clone();
     let (lost, read) = tokio::join!(minority.propose(cluster.started(3, 5)), minority.read_linearizable());
-    assert!(matches!(lost, Err(ProposeError::Timeout | ProposeError::NotLeader { .. })), "{lost:?}");
-    assert!(matches!(read, Err(ProposeError::Timeout | ProposeError::NotLeader { .. })), "{read:?}");
+    assert_matches!(lost, Err(ProposeError::Timeout | ProposeError::NotLeader { .. }));
+    assert_matches!(read, Err(ProposeError::Timeout | ProposeError::NotLeader { .. }));
 
     let majority = cluster.leader(Some(cut_off)).await;
     let version = cluster.members[&majority].raft.propose(cluster.started(3, 1)).await.unwrap();
@@ -171,7 +171,7 @@ async fn a_request_with_a_forged_sender_or_unknown_format_is_rejected() {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         cluster.members[&follower].raft.handle(from, &request.into(), |answer| sender.send(answer).unwrap());
         let answer = super::codec::decode(&receiver.await.unwrap()).unwrap();
-        assert!(matches!(answer, super::rpc::Response::Failed(_)), "{answer:?}");
+        assert_matches!(answer, super::rpc::Response::Failed(_));
     }
     assert_eq!(cluster.members[&follower].raft.status().term, status.term);
     cluster.stop().await;

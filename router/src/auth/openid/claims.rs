@@ -90,6 +90,8 @@ fn text<'a>(token: &'a Token<'_>, claim: &str) -> Option<&'a str> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use jsonwebtoken::Algorithm;
     use serde_json::json;
 
@@ -121,11 +123,11 @@ mod tests {
         let config = DeskConfig::default();
         assert_eq!(person(&token(json!({ "email_verified": true })), &config).unwrap().id, "ana@example.org");
         for flag in [json!(false), json!("false")] {
-            assert!(matches!(person(&token(json!({ "email_verified": flag })), &config), Err(SignInError::Unverified)));
+            assert_matches!(person(&token(json!({ "email_verified": flag })), &config), Err(SignInError::Unverified));
         }
         let mut other = token(json!({}));
         add(&mut other, object(json!({ "sub": "7", "email": "eve@example.org", "email_verified": true }))).unwrap();
-        assert!(matches!(person(&other, &config), Err(SignInError::Unverifiable)));
+        assert_matches!(person(&other, &config), Err(SignInError::Unverifiable));
     }
 
     #[test]

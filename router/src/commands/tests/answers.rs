@@ -1,5 +1,7 @@
 //! Tests that turn the cluster's answers into replies.
 
+use std::assert_matches;
+
 use super::*;
 
 fn appended(record: Option<EventRecord>) -> Outcome {
@@ -101,7 +103,7 @@ fn the_ack_of_a_non_message_event_is_built_from_the_committed_record() {
     let Reply::Ack(ack) = leave().reply(appended(Some(record(EventKind::Left, body)))) else { panic!() };
     assert_eq!((ack.message.kind, ack.message.members.len()), (ClientEventKind::Left, 2));
     for broken in [appended(None), appended(Some(record(EventKind::Left, Bytes::from_static(b"?"))))] {
-        assert!(matches!(leave().reply(broken), Reply::Error(error) if error.code == ErrorCode::Internal));
+        assert_matches!(leave().reply(broken), Reply::Error(error) if error.code == ErrorCode::Internal);
     }
 }
 

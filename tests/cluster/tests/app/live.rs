@@ -1,5 +1,7 @@
 //! Signals and streams under moderation, from the back end, and through a take-over.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, SlotCount};
 use tertulia_test_support::{
@@ -111,7 +113,7 @@ async fn a_bots_stream_goes_on_after_a_take_over(cluster: &Cluster, reader: &mut
     assert_eq!(post(cluster, &streams, delta(4, " it")).await, 409);
     assert_eq!(post(cluster, &streams, delta(0, "darn it")).await, 204);
     let reply = reader.call(about("stream:list", group, json!({}))).await;
-    assert!(matches!(&reply, Reply::Streams(list) if list.streams[0].text == "darn it"), "{reply:?}");
+    assert_matches!(&reply, Reply::Streams(list) if list.streams[0].text == "darn it");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

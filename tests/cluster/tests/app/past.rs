@@ -1,5 +1,7 @@
 //! The setting `history`, clearing and deleting: what is left in the store and the bucket, after a replay, and in an export.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_test_support::{
@@ -113,7 +115,7 @@ async fn a_large_group_shares_its_past(cluster: &Cluster) -> ConversationId {
     let group = ana.create("shared", "us", &[tidy.user(), cluster.login("third").await.user]).await.conversation_id;
     let old = ana.make(send(group, json!({ "attachments": [upload(cluster).await] }))).await;
     assert!(ana.make(once("conversation:add", group, json!({ "user_ids": [late.user()] }))).await.became_large);
-    assert!(matches!(tidy.call(keep(group, json!({ "cleared_seq": old.seq }))).await, Reply::Kept(_)));
+    assert_matches!(tidy.call(keep(group, json!({ "cleared_seq": old.seq }))).await, Reply::Kept(_));
     let file = format!("/v1/conversations/{group}/messages/{}/attachments/0", old.seq);
     for (name, status) in [("late", 200), ("tidy", 404)] {
         let response = cluster.ask_as(&cluster.token(name).await, Member::Router(1), "GET", &file, None).await;

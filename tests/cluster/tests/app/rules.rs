@@ -1,6 +1,6 @@
 //! What devices and sessions get of silent messages, of the app's typing, and of a closed conversation; and rules where features meet.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{
@@ -69,9 +69,9 @@ async fn reactions_ignore_emoji_variants_create_no_contact_and_are_refused_on_cl
     bea.make(once("dm:react", direct, json!({ "message_id": hello.id, "emoji": "❤\u{fe0f}" }))).await;
 
     let listed = ana.call(about("reaction:list", direct, json!({ "message_id": hello.id, "emoji": "❤" }))).await;
-    assert!(matches!(&listed, Reply::ReactionPage(page) if page.users.len() == 1), "{listed:?}");
+    assert_matches!(&listed, Reply::ReactionPage(page) if page.users.len() == 1);
     let online = bea.call(about("conversation:online", direct, json!({}))).await;
-    assert!(matches!(&online, Reply::Online(it) if it.user_ids.contains(&bea.user())), "{online:?}");
+    assert_matches!(&online, Reply::Online(it) if it.user_ids.contains(&bea.user()));
 
     let (group, newcomer) = (ana.create("g", "us", &[]).await.conversation_id, json!({ "user_ids": [bea.user()] }));
     let refusal = ana.refused(once("conversation:add", group, newcomer.clone())).await;

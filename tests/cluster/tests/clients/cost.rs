@@ -4,7 +4,7 @@
 
 mod stage;
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{assert_matches, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{Cluster, FakeFcm, Login, Member, eventually};
@@ -222,7 +222,7 @@ async fn a_badge_request_waits_for_a_paused_node_and_returns_the_exact_count() {
         buyer.send(seller.user(), "kept", "hello").await;
         let sent = buyer.send(seller.user(), "deleted", "oops").await;
         let deletion = json!({ "conversation_id": sent.conversation_id, "message_id": sent.id, "temp_id": "deletion" });
-        assert!(matches!(buyer.call(command("dm:delete", &deletion)).await, Reply::Ack(_)));
+        assert_matches!(buyer.call(command("dm:delete", &deletion)).await, Reply::Ack(_));
     }
     let exact = Reply::Badge(Badge { count: 12 });
     let mut badge = async || seller.call(command("badge:get", &json!({}))).await;

@@ -1,6 +1,6 @@
 //! Files in the Rust client's outbox, on a real cluster whose bucket is behind a link that can stall.
 
-use std::{fs, sync::Arc};
+use std::{assert_matches, fs, sync::Arc};
 
 use tertulia_client::{
     Client, ClientError, ConversationId, DecryptState, FilePart, Message, MessageId, MessageStatus, NewFile, Options,
@@ -93,7 +93,7 @@ async fn queued_files_keep_their_order_survive_restarts_and_can_be_cancelled() {
     let mistake = ana.queue_files(with_caro, SendMessage::default(), vec![video()]).unwrap();
     ana.send(with_caro, "after the mistake").unwrap();
     assert_eq!(sent_bytes(&ana, album), [0, 0]);
-    assert!(matches!(ana.forward(album, with_caro), Err(ClientError::NotHere(_))));
+    assert_matches!(ana.forward(album, with_caro), Err(ClientError::NotHere(_)));
 
     // A cancelled upload frees its conversation, and the stalled one holds only its own.
     let stalled = link.write().await;

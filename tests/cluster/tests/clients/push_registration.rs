@@ -1,5 +1,7 @@
 //! The Rust client's push registration, on a real cluster.
 
+use std::assert_matches;
+
 use serde_json::Value;
 use tertulia_client::{Client, DevicePlatform, DeviceRegistration, PushProvider, PushStatus, Stage};
 use tertulia_test_support::{Cluster, Member, eventually};
@@ -45,5 +47,5 @@ async fn a_registration_survives_a_restart_is_retried_and_replaces_the_one_befor
     registration.provider = Some(PushProvider::Apns);
     ana.register_device(&registration).unwrap();
     let status = answer(&ana).await;
-    assert!(matches!(&status, PushStatus::Refused { reason } if reason.to_lowercase().contains("apns")), "{status:?}");
+    assert_matches!(&status, PushStatus::Refused { reason } if reason.to_lowercase().contains("apns"));
 }

@@ -1,5 +1,7 @@
 //! Agents' answers in the Rust client.
 
+use std::assert_matches;
+
 use serde_json::json;
 use tertulia_client::{ClientError, ErrorCode};
 use tertulia_test_support::{Cluster, becomes, eventually};
@@ -38,7 +40,7 @@ async fn the_rust_client_can_stop_approve_retry_edit_and_forward_an_agent_answer
     let stored = || client.content(id).unwrap().answer;
     client.approve(id, APPROVAL).unwrap();
     becomes("the decision", Some(true), async || Some(stored()?.approvals[0].decision?.approved)).await;
-    assert!(matches!(client.deny(id, APPROVAL), Err(ClientError::Refused(it)) if it.code == ErrorCode::Conflict));
+    assert_matches!(client.deny(id, APPROVAL), Err(ClientError::Refused(it)) if it.code == ErrorCode::Conflict);
     client.retry_answer(id).unwrap();
     becomes("the retry", Some(ana), async || stored()?.retried_by).await;
     client.edit(id, "Edited").unwrap();

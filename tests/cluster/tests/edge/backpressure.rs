@@ -1,7 +1,10 @@
 //! A client's pending pushes and commands are bounded. A client that does not read, or asks for too much, is notified,
 //! and other clients are not affected.
 
-use std::time::{Duration, Instant};
+use std::{
+    assert_matches,
+    time::{Duration, Instant},
+};
 
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
@@ -150,7 +153,7 @@ async fn commands_over_the_in_flight_limit_are_rejected_with_retry_after() {
     // What was accepted is carried out; what was refused, when it is tried again.
     for id in begun {
         let reply = ana.reply(id).await;
-        assert!(matches!(reply, Reply::Ack(_)), "{reply:?}");
+        assert_matches!(reply, Reply::Ack(_));
     }
     let late = ana.send(bea, "late", "one too many").await;
     assert_eq!(late.seq.get(), IN_FLIGHT as u64 + 2);

@@ -1,6 +1,6 @@
 //! End-to-end encryption between clients, over real routers, nodes and stores: who reads what is said, and that nobody else does.
 
-use std::{fs, path::Path};
+use std::{assert_matches, fs, path::Path};
 
 use crate::fixtures::{commands::now_ms, recorder::Recorder, tables::tables_with};
 use memchr::memmem;
@@ -238,7 +238,7 @@ async fn a_new_device_gets_old_keys_from_the_backup_and_missed_keys_by_request()
         erased.create_backup().err(),
         erased.restore_backup(&recovery.to_string()).err(),
     ] {
-        assert!(matches!(error, Some(ClientError::NotHere(why)) if why.contains("erased")), "{error:?}");
+        assert_matches!(error, Some(ClientError::NotHere(why)) if why.contains("erased"));
     }
     erased.forget_device(bea.client.device_id()).unwrap();
     assert_eq!(states(), [DeviceState::Gone]);
@@ -282,7 +282,7 @@ async fn redis_has_jobs_and(cluster: &Cluster, text: &str, conversation_id: Conv
     let wanted = ["tertulia:queue:{push}:job:", "tertulia:queue:{webhook}:job:", text];
     eventually(&format!("Redis to have {wanted:?}"), async || {
         let page = reader.call(Command::History(query.clone())).await;
-        assert!(matches!(page, Reply::HistoryPage(_)), "{page:?}");
+        assert_matches!(page, Reply::HistoryPage(_));
         save_redis(cluster).await;
         let saved = fs::read(cluster.folder().join(REDIS_FILE)).unwrap();
         wanted.iter().all(|text| contains(&saved, text.as_bytes())).then_some(())

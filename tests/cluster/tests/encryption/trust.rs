@@ -1,7 +1,7 @@
 //! Verified devices, confirmed additions and encrypted files, between clients over a real cluster with a bucket.
 
 use std::{
-    fs,
+    assert_matches, fs,
     path::{Path, PathBuf},
 };
 
@@ -87,7 +87,7 @@ async fn files_are_encrypted_tampering_is_detected_and_a_report_can_verify_them(
     *changed.last_mut().unwrap() ^= 1;
     for bytes in [&changed[..], &whole[..whole.len() - 1]] {
         fs::write(object, bytes).unwrap();
-        assert!(matches!(bea.client.download(received.id, 0, FilePart::File), Err(ClientError::Tampered(_))));
+        assert_matches!(bea.client.download(received.id, 0, FilePart::File), Err(ClientError::Tampered(_)));
     }
 
     let plain = ana.client.direct(caro.user());

@@ -1,5 +1,7 @@
 //! Disks that are full or do not keep what they are given: what was acknowledged stays, and the rest of the cluster goes on.
 
+use std::assert_matches;
+
 use tertulia_shard_map::{SlotCount, UserId};
 use tertulia_test_support::{Client, Cluster, Disks, Member, SLOTS, Strace, Sync, client::message, eventually};
 use tertulia_wire::client::{Command, ErrorCode, Reply};
@@ -43,12 +45,9 @@ async fn a_store_with_a_full_disk_rejects_sends_until_freed_and_others_keep_serv
             other => break other,
         }
     };
-    assert!(
-        matches!(&refused, Reply::Error(error) if error.code == ErrorCode::Unavailable && error.retryable),
-        "{refused:?}"
-    );
+    assert_matches!(&refused, Reply::Error(error) if error.code == ErrorCode::Unavailable && error.retryable);
     let acked = other.call(say(to_other, 1)).await;
-    assert!(matches!(acked, Reply::Ack(_)), "{acked:?}");
+    assert_matches!(acked, Reply::Ack(_));
 
     disks.free(1);
     let Reply::Ack(ack) = one.call(say(to_one, number)).await else { panic!("it has room again") };

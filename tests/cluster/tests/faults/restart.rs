@@ -1,6 +1,8 @@
 //! Nodes, Postgres and whole clusters are killed and started again while people chat: nothing that was acknowledged is lost, doubled or
 //! out of order, and no session closes.
 
+use std::assert_matches;
+
 use serde_json::json;
 use tertulia_shard_map::Seq;
 use tertulia_test_support::{Cluster, Member, eventually};
@@ -82,7 +84,7 @@ async fn messages_settings_and_sessions_survive_a_restart_of_all_nodes() {
     cluster.wait_for_level().await;
     let notes = ana.send(ana.user(), "n", "a note").await.conversation_id;
     let custom = json!({ "custom": { "colour": "red" } });
-    assert!(matches!(ana.call(set(notes, custom.clone())).await, Reply::Ack(_)));
+    assert_matches!(ana.call(set(notes, custom.clone())).await, Reply::Ack(_));
     let kept = ana.call(keep(notes, custom.clone())).await;
     let profile = ana.call(command("profile:set", &custom)).await;
     for node in 1..=2 {
@@ -109,8 +111,8 @@ async fn messages_settings_and_sessions_survive_a_restart_of_all_nodes() {
     let after = ana.send(bea.user, "t2", "after").await;
     assert_eq!(after.seq, Seq::new(2));
     assert_eq!(ana.send(bea.user, "t1", "before").await, sent);
-    assert!(matches!(ana.call(set(notes, custom)).await, Reply::Error(error) if error.code == ErrorCode::NoChange));
-    assert!(matches!((&kept, &profile), (Reply::Kept(_), Reply::Profile(_))));
+    assert_matches!(ana.call(set(notes, custom)).await, Reply::Error(error) if error.code == ErrorCode::NoChange);
+    assert_matches!((&kept, &profile), (Reply::Kept(_), Reply::Profile(_)));
     assert_eq!(ana.call(keep(notes, json!({}))).await, kept);
     assert_eq!(ana.call(command("profile:set", &json!({ "shares_presence": true }))).await, profile);
     cluster.assert_no_errors();

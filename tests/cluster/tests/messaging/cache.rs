@@ -1,5 +1,7 @@
 //! With the cache on, readers are answered as without it: while people write, edit, react and go, and whatever becomes of Redis.
 
+use std::assert_matches;
+
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Login, Member,
@@ -98,7 +100,7 @@ async fn names(actor: &mut Actor, users: &[UserId]) -> Vec<(UserId, Option<Strin
 
 async fn set_name(actor: &mut Actor, name: &str) {
     let change = ProfileChange { name: Some(name.into()), ..ProfileChange::default() };
-    assert!(matches!(actor.call(Command::SetProfile(change)).await, Reply::Profile(_)));
+    assert_matches!(actor.call(Command::SetProfile(change)).await, Reply::Profile(_));
 }
 
 fn edit(event: &Event, temp_id: &str, content: &str) -> Command {

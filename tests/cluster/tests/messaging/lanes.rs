@@ -1,5 +1,7 @@
 //! What a lane does apart from its commits: it keeps a journal of marks, and loads conversations.
 
+use std::assert_matches;
+
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
@@ -144,7 +146,7 @@ async fn a_held_look_up_delays_only_its_own_conversation_and_keeps_its_order() {
 
     locker.batch_execute("BEGIN; SELECT pg_advisory_unlock(1); DROP VIEW reaction; ALTER TABLE reaction_rows RENAME TO reaction; COMMIT").await.unwrap();
     for (id, seq) in held.into_iter().zip(4..) {
-        assert!(matches!(anas.reply(id).await, Reply::Ack(ack) if ack.message.seq == Seq::new(seq)));
+        assert_matches!(anas.reply(id).await, Reply::Ack(ack) if ack.message.seq == Seq::new(seq));
     }
 }
 

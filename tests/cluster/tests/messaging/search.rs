@@ -1,5 +1,7 @@
 //! The search index: what it finds in any script, what it forgets, and that it comes back when it is lost.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
@@ -195,5 +197,5 @@ async fn searches_can_be_switched_off_and_have_a_limit_of_their_own() {
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::Rest).await;
     let search = command("search:messages", &json!({ "text": "a" }));
     assert!(ana.refused(search.clone()).await.message.contains("search.messages"));
-    assert!(matches!(ana.call(search).await, Reply::Error(error) if error.code == ErrorCode::RateLimited));
+    assert_matches!(ana.call(search).await, Reply::Error(error) if error.code == ErrorCode::RateLimited);
 }

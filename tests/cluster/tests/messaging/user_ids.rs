@@ -1,7 +1,7 @@
 //! User ids that are the app's own text come back as it wrote them, also from processes that have never read them. The test
 //! clients fail on any stand-in, and the scenario suite plays with such ids too.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{assert_matches, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
@@ -51,7 +51,7 @@ async fn app_user_ids_are_resolved_in_pushes_webhooks_and_replies_with_a_cold_ca
         pipelined.push(ana.begin(&Command::Send(send)).await);
     }
     for id in pipelined {
-        assert!(matches!(ana.reply(id).await, Reply::Ack(_)));
+        assert_matches!(ana.reply(id).await, Reply::Ack(_));
     }
     let mut pushed = Vec::new();
     for number in 0..12 {

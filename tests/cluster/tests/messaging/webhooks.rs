@@ -1,6 +1,7 @@
 //! Webhooks, from what happens to the app's receiver: with real nodes, workers and Redis, and a receiver that verifies strictly.
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     fmt::Write as _,
     time::{Duration, Instant},
@@ -173,7 +174,7 @@ async fn a_receiver_in_trouble_gets_all_of_it_later_but_for_what_is_deleted(
     let deleted = ana.send(UserId::from_u128(1), "deleted", "oh no").await;
     eventually("an attempt", async || (stage.receiver.attempts(&id(&deleted)) > 0).then_some(())).await;
     let delete = DeleteMessage::new(deleted.conversation_id, deleted.id, "delete".to_owned());
-    assert!(matches!(ana.call(Command::Delete(delete)).await, Reply::Ack(_)));
+    assert_matches!(ana.call(Command::Delete(delete)).await, Reply::Ack(_));
 
     let (mut expected, mut hanging) = (BTreeSet::new(), BTreeSet::new());
     for (number, answer) in [HookResponse::Fail, HookResponse::Redirect, HookResponse::Hang].into_iter().enumerate() {

@@ -1,6 +1,6 @@
 //! Logs: a message can be followed by its trace through all processes, and what people write is in none of them.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{assert_matches, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{Client, Cluster, FakeFcm, Login, Member, Receiver, client::message, eventually};
@@ -43,7 +43,7 @@ impl Stage {
 /// A command that comes to nothing.
 async fn refused(client: &mut Client, command: Command) {
     let reply = client.call(command).await;
-    assert!(matches!(reply, Reply::Error(_)), "{reply:?}");
+    assert_matches!(reply, Reply::Error(_));
 }
 
 #[tokio::test]
@@ -65,7 +65,7 @@ async fn message_content_appears_in_no_log_or_metric() {
         "conversation_id": conversation_id, "message_id": message_id, "temp_id": "t2", "content": format!("{word}!"),
     }))
     .unwrap();
-    assert!(matches!(ana.call(Command::Edit(edit.clone())).await, Reply::Ack(_)));
+    assert_matches!(ana.call(Command::Edit(edit.clone())).await, Reply::Ack(_));
     let group = json!({ "temp_id": "g", "name": word, "user_ids": [bea.user, carla.user()] });
     let created = ana.call(Command::Create(serde_json::from_value(group).unwrap())).await;
     let Reply::Ack(group) = created else { panic!("{created:?}") };
@@ -96,7 +96,7 @@ async fn message_content_appears_in_no_log_or_metric() {
         format!("{{\"id\":\"{word}\",\"type\":\"dm:send\"}}"),
     ] {
         ana.send_frame(frame.into_bytes()).await;
-        assert!(matches!(ana.stray_reply().await, Reply::Error(_)));
+        assert_matches!(ana.stray_reply().await, Reply::Error(_));
     }
     let unknown_field = json!({ "temp_id": "t8", word.as_str(): 1 });
     for (id, envelope) in [
@@ -104,7 +104,7 @@ async fn message_content_appears_in_no_log_or_metric() {
         (1_001, json!({ "id": 1_001, "type": "dm:send", "trace": word, "data": unknown_field })),
     ] {
         ana.send_frame(envelope.to_string().into_bytes()).await;
-        assert!(matches!(ana.reply(id).await, Reply::Error(_)));
+        assert_matches!(ana.reply(id).await, Reply::Error(_));
     }
 
     // The text reaches a connected device, an offline one, and the app's back end.

@@ -1,6 +1,6 @@
 //! Slots move between stores while people chat, and nobody notices.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{assert_matches, collections::BTreeSet, time::Duration};
 
 use crate::{
     fixtures::{answers, chatting::Chatting, phone::Phone},
@@ -213,7 +213,7 @@ async fn an_aborted_move_can_be_rerun_and_a_copy_stuck_after_a_crash_restarts() 
     let left =
         source.query("SELECT slot_name::text, pg_drop_replication_slot(slot_name) FROM pg_replication_slots", &[]);
     let left: Vec<String> = left.await.expect("it answers").iter().map(|row| row.get(0)).collect();
-    assert!(matches!(&left[..], [other] if other.ends_with("_sync_1_7")), "{left:?}");
+    assert_matches!(&left[..], [other] if other.ends_with("_sync_1_7"));
     source.batch_execute("DROP PUBLICATION of_the_app").await.expect("it can be dropped");
     let fill = "SELECT max(fill) FROM slot_move";
     let target = cluster.sql(2).await;

@@ -2,6 +2,7 @@
 //! docs/operate/upgrading.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once the level has risen, none may.
 
 use std::{
+    assert_matches,
     collections::{BTreeMap, BTreeSet},
     process,
     sync::Arc,
@@ -304,7 +305,7 @@ async fn with_rollbacks_while_people_chat(release: Release) {
         let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));
         for new in [pinning.clone(), sign_out, send(friends.group, json!({ "content": "x", "custom": { "a": 1 } }))] {
             let reply = cluster.connect(1, "ana").await.call(new).await;
-            assert!(matches!(&reply, Reply::Error(error) if error.message.contains("upgrade")), "{reply:?}");
+            assert_matches!(&reply, Reply::Error(error) if error.message.contains("upgrade"));
         }
     }
 
@@ -312,7 +313,7 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     reaches_level(&cluster, cluster::LEVEL.get()).await;
     knows_its_processes(&cluster, release).await;
     cluster.wait_for_level().await;
-    assert!(matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_)));
+    assert_matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_));
     // Bea's device has been connected since before the level rose.
     let bea = cluster.login_with_claims("bea", json!({ "sid": "another" })).await;
     eventually("bea's device to be listed", async || {

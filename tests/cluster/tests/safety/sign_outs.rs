@@ -1,6 +1,6 @@
 //! Signing out holds on every router, without Redis, and through a take-over, a move and a restart of everything.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_client::{ClientError, Options, Stage};
@@ -169,7 +169,7 @@ async fn the_rust_client_signs_out_another_device_and_then_itself() {
     laptop.is_signed_out().await;
     assert_eq!(phone.client.sessions().unwrap(), listed[..1]);
     assert!(phone.client.sign_out(SignOutScope::This).unwrap().current);
-    assert!(matches!(phone.client.sessions(), Err(ClientError::Offline)));
+    assert_matches!(phone.client.sessions(), Err(ClientError::Offline));
     cluster.assert_no_errors();
 }
 

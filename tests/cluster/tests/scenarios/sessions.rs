@@ -1,5 +1,7 @@
 //! The list of sessions, signing out, and closing.
 
+use std::assert_matches;
+
 use serde_json::json;
 use tertulia_wire::client::{ErrorCode, Push, Reply, SignOut, SignOutScope, SignedOut};
 
@@ -57,7 +59,7 @@ pub async fn a_session_is_renewed_unless_the_token_is_signed_out(stage: &Stage<'
     let token = stage.token_with_claims("ana", claims("second")).await;
     let renew = command("session:renew", &json!({ "token": token }));
     let reply = phone.call(renew.clone()).await;
-    assert!(matches!(&reply, Reply::Renewed(it) if it.token_expires_in_ms > 3_000_000), "{reply:?}");
+    assert_matches!(&reply, Reply::Renewed(it) if it.token_expires_in_ms > 3_000_000);
     let listed = sessions(&mut laptop).await;
     assert!(listed.len() == 2 && listed[1].connected && listed[1].sign_in_id != first, "{listed:?}");
     let sent = laptop.send(phone.user(), "still", "still there?").await;

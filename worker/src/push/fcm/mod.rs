@@ -198,6 +198,8 @@ impl Inner {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn refused(endpoint: &str, app_scheme: &str) -> FcmError {
@@ -216,7 +218,7 @@ mod tests {
 
     #[test]
     fn settings_with_which_nothing_can_be_sent_are_refused() {
-        assert!(matches!(refused(DEFAULT_ENDPOINT, "app"), FcmError::Account(AccountError::Json { .. })));
+        assert_matches!(refused(DEFAULT_ENDPOINT, "app"), FcmError::Account(AccountError::Json { .. }));
         for scheme in ["", "1app", "my app", "app:", "ñ"] {
             assert!(matches!(refused(DEFAULT_ENDPOINT, scheme), FcmError::Scheme), "{scheme}");
         }

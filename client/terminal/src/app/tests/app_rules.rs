@@ -1,5 +1,7 @@
 //! Closed, keyed and deleted conversations, and streamed messages.
 
+use std::assert_matches;
+
 use tertulia_client::StreamedMessage;
 
 use super::*;
@@ -19,10 +21,10 @@ fn a_closed_conversation_shows_its_reason_and_takes_commands_but_no_message() {
     closed.settings.key = Some("order-17".into());
     feed_page(&mut rig, Some(closed), Vec::new());
     assert!(rig.shows("closed: It was delivered.") && rig.shows("bruno · order-17"));
-    assert!(matches!(
+    assert_matches!(
         rig.enters("/clear history")[..],
         [Effect::ConversationCommand { action: ConversationCommand::Clear(_), .. }]
-    ));
+    );
     assert!(rig.enters("hello?").is_empty());
 }
 

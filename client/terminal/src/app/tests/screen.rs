@@ -1,5 +1,7 @@
 //! Rendering of the screen.
 
+use std::assert_matches;
+
 use tertulia_client::{Hit, Order, PresenceState, Reactions, StopReason};
 
 use super::*;
@@ -305,7 +307,7 @@ fn search_shows_results_and_jumps_to_the_selected_message() {
     assert!(rig.shows("bruno") && rig.shows("2026-11-28 13:50"), "{:#?}", rig.screen());
     rig.key(KeyCode::Enter);
     let read = rig.done().pop();
-    assert!(matches!(read, Some(Effect::ReadPage { until: Some(seq), .. }) if seq == Seq::new(7)), "{read:?}");
+    assert_matches!(read, Some(Effect::ReadPage { until: Some(seq), .. }) if seq == Seq::new(7));
     rig.page(direct(), messages);
     assert!(rig.shows("▌  line 7 ") && !rig.shows("│   line 59"), "{:#?}", rig.screen());
 }

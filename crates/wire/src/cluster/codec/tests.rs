@@ -3,6 +3,8 @@
 mod fuzz;
 mod samples;
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use proptest::{collection::vec, option, prelude::*};
 use tertulia_shard_map::{ConversationId, EventId, MapVersion, MessageNo, Seq, SessionId, Slot, UserId};
@@ -203,12 +205,10 @@ fn every_call_and_answer_round_trips_in_versions_1_to_4() {
 #[test]
 fn a_frame_above_the_limit_is_refused_by_its_length_alone() {
     let mut input = BytesMut::from(&(CLUSTER_FRAME_BYTES as u32 + 1).to_be_bytes()[..]);
-    assert!(
-        matches!(decode_frame(&mut input), Err(CodecError::TooLarge { bytes }) if bytes == CLUSTER_FRAME_BYTES + 1)
-    );
+    assert_matches!(decode_frame(&mut input), Err(CodecError::TooLarge { bytes }) if bytes == CLUSTER_FRAME_BYTES + 1);
     assert!(input.capacity() < 1024, "{} bytes were set aside", input.capacity());
     let mut input = BytesMut::from(&u32::MAX.to_be_bytes()[..]);
-    assert!(matches!(decode_frame(&mut input), Err(CodecError::TooLarge { .. })));
+    assert_matches!(decode_frame(&mut input), Err(CodecError::TooLarge { .. }));
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn a_frame_that_is_too_large_to_send_leaves_the_buffer_as_it_was() {
     let mut buffer = encoded(&ping);
     let before = buffer.clone();
     let large = Frame::Call { id: 2, trace: None, call: Call::Raft(vec![0; CLUSTER_FRAME_BYTES].into()) };
-    assert!(matches!(encode_frame(&large, &mut buffer), Err(CodecError::TooLarge { .. })));
+    assert_matches!(encode_frame(&large, &mut buffer), Err(CodecError::TooLarge { .. }));
     assert_eq!(buffer, before);
 }
 
@@ -227,7 +227,7 @@ fn bytes_after_the_end_of_a_frame_are_refused() {
     let longer = (input.len() - LENGTH_BYTES + 2) as u32;
     input[..LENGTH_BYTES].copy_from_slice(&longer.to_be_bytes());
     input.extend_from_slice(&[0xc0, 0xc0]);
-    assert!(matches!(decode_frame(&mut input), Err(CodecError::TrailingBytes { bytes: 2 })));
+    assert_matches!(decode_frame(&mut input), Err(CodecError::TrailingBytes { bytes: 2 }));
 }
 
 #[test]
@@ -241,7 +241,7 @@ fn a_list_that_claims_four_billion_items_is_refused() {
     let mut input = BytesMut::new();
     input.put_u32(body.len() as u32);
     input.extend_from_slice(&body);
-    assert!(matches!(decode_frame(&mut input), Err(CodecError::Malformed(_))));
+    assert_matches!(decode_frame(&mut input), Err(CodecError::Malformed(_)));
 }
 
 /// A later release may send unknown calls, answers and notices, or add a field to a known call.
@@ -274,7 +274,7 @@ fn an_unknown_frame_is_skipped_and_the_next_one_is_decoded() {
         input.extend_from_slice(&body);
         let next = crate::cluster::Frame::Answer { id: 1, answer: CallReply::Ping };
         encode_frame(&next, &mut input).unwrap();
-        assert!(matches!(decode_frame(&mut input), Err(CodecError::Unknown(found)) if found == expected));
+        assert_matches!(decode_frame(&mut input), Err(CodecError::Unknown(found)) if found == expected);
         assert_eq!(decode_frame(&mut input).unwrap(), Some(next));
     }
 }
@@ -286,7 +286,7 @@ fn a_status_omits_levels_for_a_version_2_peer() {
         |frame| matches!(frame, Frame::Answer { answer: CallReply::Status(status), .. } if status.levels.is_some()),
     );
     let older = status.unwrap().for_version(Version::V2);
-    assert!(matches!(older, Frame::Answer { answer: CallReply::Status(status), .. } if status.levels.is_none()));
+    assert_matches!(older, Frame::Answer { answer: CallReply::Status(status), .. } if status.levels.is_none());
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Agents' answers: claims, stops, interruptions and approvals.
 
+use std::assert_matches;
+
 use serde_json::json;
 use tertulia_wire::{
     MessageBody,
@@ -75,7 +77,7 @@ fn only_the_first_writer_can_claim_an_agent_answer_and_a_stored_answer_cannot_be
     let next = AnswerWrite { index: 1, ..claim("second") };
     lane.details.of(GROUP).stored_answers.insert((BOT, next.temp_id()));
     assert_eq!(write(lane, next), Ok(WriterState::Taken));
-    assert!(matches!(live(lane, ANA, LiveAction::Answer(claim("ana"))), Err(Refusal::NotAllowed(_))));
+    assert_matches!(live(lane, ANA, LiveAction::Answer(claim("ana"))), Err(Refusal::NotAllowed(_)));
 }
 
 fn in_turn(asker_id: UserId, question: u128, asked_at_ms: i64, read_seq: u64) -> AnswerWrite {
@@ -144,7 +146,7 @@ fn an_approval_waits_for_a_message_that_the_asker_sent_in_the_same_batch() {
     let both = [append(GROUP, ANA, "no", Action::Message { body: "b".into() }), decision.clone()];
     assert_eq!(lane.commit(both.map(|it| Request::Append(Box::new(it))).into()).0[1], Decision::Later);
     look_up(&mut lane, 2, true);
-    assert!(matches!(lane.refusal(decision), Refusal::NotAllowed(why) if why.contains("written again")));
+    assert_matches!(lane.refusal(decision), Refusal::NotAllowed(why) if why.contains("written again"));
 }
 
 #[test]
@@ -155,7 +157,7 @@ fn after_a_take_over_an_answers_running_writer_has_priority_over_a_new_claim() {
     lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![] }));
     let lane = &mut lane;
     pass(lane, 0..3);
-    assert!(matches!(write(lane, claim("second")), Err(Refusal::Overloaded { .. })));
+    assert_matches!(write(lane, claim("second")), Err(Refusal::Overloaded { .. }));
     assert_eq!(write(lane, AnswerWrite { offset: 2, ..more("c", "") }), Err(Refusal::StreamGap));
     assert_eq!(write(lane, claim("second")), Ok(WriterState::Taken));
     pass(lane, 3..4);
@@ -217,7 +219,7 @@ fn open_answers_are_bounded() {
     let lane = &mut group();
     write(lane, more("", &"x".repeat(PARTS_BYTES))).unwrap();
     let beyond = AnswerWrite { parts_offset: PARTS_BYTES as u32, ..more("", "x") };
-    assert!(matches!(write(lane, beyond), Err(Refusal::LimitReached(_))));
+    assert_matches!(write(lane, beyond), Err(Refusal::LimitReached(_)));
     let claimed = (1..40).filter(|&index| write(lane, AnswerWrite { index, ..claim("other") }).is_ok()).count();
     assert_eq!(claimed, STREAMS_MAX - 1);
 }
@@ -236,7 +238,7 @@ fn the_first_decision_on_an_approval_wins_and_an_expired_approval_is_refused() {
     let respond = |user, temp_id, response| append(GROUP, user, temp_id, Action::Respond { message: ANSWER, response });
     let decide = |approval: &str, approved| AnswerResponse::Decide { approval: approval.into(), approved };
     for (user, response) in [(ANA, decide("open", true)), (BEA, decide("late", true)), (ANA, AnswerResponse::Retry)] {
-        assert!(matches!(lane.refusal(respond(user, "refused", response)), Refusal::NotAllowed(_)));
+        assert_matches!(lane.refusal(respond(user, "refused", response)), Refusal::NotAllowed(_));
     }
     let both = [respond(BEA, "phone", decide("open", false)), respond(BEA, "desk", decide("open", true))];
     let (decisions, _) = lane.commit(both.map(|it| Request::Append(Box::new(it))).into());

@@ -1,5 +1,7 @@
 //! Who starts conversations, and direct ones that the app opens.
 
+use std::assert_matches;
+
 use tertulia_runtime::config::ConversationsConfig;
 use tertulia_wire::{
     client::SettingsChange,
@@ -29,9 +31,9 @@ fn users_barred_from_starting_conversations_write_in_those_the_app_opens() {
         lane.commit(vec![bea(change)]);
     }
     lane.made(send(ANA, ANA, "1", "a note"));
-    assert!(matches!(lane.refusal(Append { authority: Authority::Member, ..open(None, 1) }), Refusal::Invalid(_)));
+    assert_matches!(lane.refusal(Append { authority: Authority::Member, ..open(None, 1) }), Refusal::Invalid(_));
     lane.made(open(None, 1));
-    assert!(matches!(lane.refusal(open(None, 2)), Refusal::NoChange(_)));
+    assert_matches!(lane.refusal(open(None, 2)), Refusal::NoChange(_));
     lane.made(send(ANA, BEA, "1", "hi"));
 }
 

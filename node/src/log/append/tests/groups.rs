@@ -1,5 +1,7 @@
 //! Tests of group creation, membership and permissions.
 
+use std::assert_matches;
+
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     EventKind, GroupBody, GroupMember, MessageBody, Role,
@@ -73,7 +75,7 @@ fn a_member_receives_events_from_being_added_until_being_removed() {
     let joined = lane.made(add("a", ANA, &[BEA, EVE]));
     assert_eq!(body(&joined).members, [named(EVE, Role::Member)]);
     assert_eq!(recipients(&joined), [(ANA, Membership::Stays), (BEA, Membership::Stays), (EVE, Membership::Joins)]);
-    assert!(matches!(lane.refusal(add("a2", ANA, &[BEA, EVE])), Refusal::NoChange(_)));
+    assert_matches!(lane.refusal(add("a2", ANA, &[BEA, EVE])), Refusal::NoChange(_));
     let (_, draft) = lane.append(remove("r", ANA, &[EVE, UserId::from_u128(9)]));
     let removed = &draft.entries[&SLOT][0];
     assert_eq!(recipients(removed), [(ANA, Membership::Stays), (BEA, Membership::Stays), (EVE, Membership::Leaves)]);
@@ -81,7 +83,7 @@ fn a_member_receives_events_from_being_added_until_being_removed() {
     let after = lane.made(append(GROUP, ANA, "m", message("without her")));
     assert_eq!(recipients(&after), [(ANA, Membership::Stays), (BEA, Membership::Stays)]);
     assert_eq!(lane.refusal(append(GROUP, EVE, "m", message("hello?"))), Refusal::NotFound);
-    assert!(matches!(lane.refusal(remove("r2", ANA, &[EVE])), Refusal::NoChange(_)));
+    assert_matches!(lane.refusal(remove("r2", ANA, &[EVE])), Refusal::NoChange(_));
     let (_, draft) = lane.append(add("a3", ANA, &[EVE]));
     assert_eq!((draft.batch.members[0].joined_seq, draft.batch.members[0].left_seq), (Seq::new(5), None));
 }
@@ -97,7 +99,7 @@ fn roles_determine_which_group_changes_a_member_may_make() {
     assert!(not_allowed(lane.refusal(set_role("4", BEA, BEA, Role::Owner))));
     lane.made(set_role("5", ANA, BEA, Role::Admin));
     lane.made(rename("6", BEA, "ours"));
-    assert!(matches!(lane.refusal(rename("7", BEA, "ours")), Refusal::NoChange(_)));
+    assert_matches!(lane.refusal(rename("7", BEA, "ours")), Refusal::NoChange(_));
     assert!(not_allowed(lane.refusal(remove("8", BEA, &[ANA]))), "an admin cannot remove the owner");
     assert!(not_allowed(lane.refusal(set_role("9", BEA, EVE, Role::Admin))));
     lane.made(remove("10", BEA, &[EVE]));
@@ -148,7 +150,7 @@ fn a_group_over_the_limit_becomes_large_by_an_event_sent_to_all_members() {
     let crossing = &draft.entries[&SLOT][0];
     assert!(body(crossing).became_large);
     assert_eq!((crossing.recipients.len(), crossing.reach), (6, Reach::Interested));
-    assert!(matches!(draft.batch.conversations[0].kind, WrittenKind::Group { large: true, .. }));
+    assert_matches!(draft.batch.conversations[0].kind, WrittenKind::Group { large: true, .. });
     // In a large group, only the users concerned are recipients. Interested nodes get an announcement.
     let plain = lane.made(append(GROUP, BEA, "m", message("hello")));
     assert_eq!((recipients(&plain), plain.reach), (vec![(BEA, Membership::Stays)], Reach::Interested));
@@ -238,7 +240,7 @@ fn the_last_owner_of_a_large_group_leaves_once_the_successor_is_known() {
     lane.details.add_seniority(GROUP, vec![senior(ANA, Role::Owner)]);
     let requests =
         || vec![Request::Append(Box::new(add("a", ANA, &[BEA]))), Request::Append(Box::new(leave("l", ANA)))];
-    assert!(matches!(lane.wants(&requests()[1])[..], [Lookup::Seniority(_)]));
+    assert_matches!(lane.wants(&requests()[1])[..], [Lookup::Seniority(_)]);
     assert_eq!(lane.commit(requests()).0[1], Decision::Later, "the members are others now");
     lane.details.add_seniority(GROUP, vec![senior(ANA, Role::Owner), senior(BEA, Role::Member)]);
     let left = lane.made(leave("l", ANA));

@@ -1,5 +1,7 @@
 //! Tests of an account merge in one conversation, and of the resulting inbox rows.
 
+use std::assert_matches;
+
 use tertulia_wire::{
     Open, Role,
     cluster::{AppendFacts, Block, BlockChange, HandOver, InboxRow, Mark},
@@ -17,7 +19,7 @@ fn hand_over(conversation: ConversationId, temp_id: &str, (from, into): (UserId,
 
 fn entries(lane: &mut Lane, append: Append) -> (Vec<LogEntry>, Draft) {
     let (decision, mut draft) = lane.append(append);
-    assert!(matches!(decision, Decision::Commit(Due::Event(_))), "{decision:?}");
+    assert_matches!(decision, Decision::Commit(Due::Event(_)));
     (draft.entries.remove(&SLOT).unwrap(), draft)
 }
 
@@ -51,7 +53,7 @@ fn in_one_commit_the_merge_target_replaces_the_merged_member_and_inherits_role_a
     assert_eq!(decode_group(&event_of(&entries[0]).body).unwrap().members[0].role, Role::Owner);
     let row = first_row(EVE, &entries[0]);
     assert_eq!((row.joined_seq.get(), row.read_seq.get(), row.unread()), (1, 2, 2));
-    assert!(matches!(lane.refusal(hand_over(GROUP, "again", (ANA, EVE), 2)), Refusal::NoChange(_)));
+    assert_matches!(lane.refusal(hand_over(GROUP, "again", (ANA, EVE), 2)), Refusal::NoChange(_));
 }
 
 #[test]
@@ -111,7 +113,7 @@ fn a_merge_target_can_edit_and_delete_the_merged_users_messages_only_with_the_fo
         [("e", Action::Edit { message: old, body: "new".into() }), ("d", Action::Delete { message: old })]
     {
         let plain = append(GROUP, EVE, temp_id, action);
-        assert!(matches!(lane.refusal(plain.clone()), Refusal::NotAllowed(_)));
+        assert_matches!(lane.refusal(plain.clone()), Refusal::NotAllowed(_));
         lane.made(Append { facts: facts.clone(), ..plain });
     }
 }
@@ -132,10 +134,8 @@ fn a_merge_closes_a_direct_conversation_only_after_its_blocks_are_copied_and_can
     let row = first_row(EVE, &closed[0]);
     assert_eq!((row.peer, row.joined_seq.get(), row.unread()), (Some(BEA), 1, 1));
     let continued = DirectPair::new(BEA, EVE).conversation_id().to_string();
-    assert!(
-        matches!(lane.refusal(send(BEA, ANA, "2", "still?")), Refusal::NotAllowed(why) if why.contains(&continued))
-    );
-    assert!(matches!(lane.commit(vec![Request::Block(block)]).0[..], [Decision::Refuse(Refusal::NotAllowed(_))]));
+    assert_matches!(lane.refusal(send(BEA, ANA, "2", "still?")), Refusal::NotAllowed(why) if why.contains(&continued));
+    assert_matches!(lane.commit(vec![Request::Block(block)]).0[..], [Decision::Refuse(Refusal::NotAllowed(_))]);
 
     let (again, draft) = entries(&mut lane, hand_over(direct(), "n", (EVE, BEA), 0));
     assert_eq!((first_row(BEA, &again[0]).peer, draft.batch.conversations[0].members), (Some(BEA), 1));

@@ -1,5 +1,7 @@
 //! Signals and streams.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_wire::{
     Open,
@@ -81,8 +83,8 @@ fn a_stream_accepts_only_appended_text_and_ends_when_its_message_is_sent() {
     }
     assert_eq!(reached(lane, write(ANA, 5, "")), Err(Refusal::StreamGap));
     assert_eq!(reached(lane, write(BEA, 4, "hers")), Err(Refusal::StreamGap));
-    assert!(matches!(reached(lane, write(ANA, 0, "other")), Err(Refusal::Invalid(_))));
-    assert!(matches!(reached(lane, write(ANA, 4, &"x".repeat(CONTENT_BYTES - 6))), Err(Refusal::LimitReached(_))));
+    assert_matches!(reached(lane, write(ANA, 0, "other")), Err(Refusal::Invalid(_)));
+    assert_matches!(reached(lane, write(ANA, 4, &"x".repeat(CONTENT_BYTES - 6))), Err(Refusal::LimitReached(_)));
     decide(lane, call(BEA, LiveAction::Cancel { temp_id: "t".into() }));
     assert_eq!(listed(lane, BEA), ["a😀bc"]);
 
@@ -99,7 +101,7 @@ fn signals_and_streams_need_the_right_to_write() {
         set(lane, &settings);
         assert!(listed(lane, ANA).is_empty());
         for it in [write(BEA, 1, "b"), signal(BEA, None)] {
-            assert!(matches!(reached(lane, it.clone()), Err(Refusal::NotAllowed(_))));
+            assert_matches!(reached(lane, it.clone()), Err(Refusal::NotAllowed(_)));
             assert_eq!(reached(lane, LiveCall { user: EVE, ..it }), Err(Refusal::NotFound));
         }
         assert_eq!(reached(lane, by_app(write(EVE, 0, "a"))), Ok(vec![ANA, BEA]));
@@ -128,7 +130,7 @@ fn a_members_stream_begun_in_slow_mode_stays_hidden_from_others_after_slow_mode_
 #[test]
 fn a_signal_in_a_large_group_must_name_its_recipients() {
     let lane = &mut group(&[2, 10, 11, 12, 13, 14].map(UserId::from_u128));
-    assert!(matches!(reached(lane, signal(ANA, None)), Err(Refusal::NotAllowed(_))));
+    assert_matches!(reached(lane, signal(ANA, None)), Err(Refusal::NotAllowed(_)));
     assert_eq!(reached(lane, signal(ANA, Some(vec![BEA, EVE, BEA]))), Ok(vec![BEA]));
     assert_eq!(reached(lane, LiveCall { is_private: true, ..signal(ANA, Some(vec![BEA])) }), Ok(vec![]));
     assert_eq!(reached(lane, write(ANA, 0, "a")), Ok(vec![ANA]));

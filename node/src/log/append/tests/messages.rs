@@ -1,5 +1,7 @@
 //! Messages, edits, deletions, reactions; and what all commands have in common.
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
@@ -100,10 +102,7 @@ fn a_bad_command_is_refused_without_failing_its_batch() {
     for (number, append) in invalid.into_iter().enumerate() {
         let neighbour = send(ANA, BEA, &format!("neighbour {number}"), "good");
         let (decisions, _) = lane.commit(requests(&[append, neighbour]));
-        assert!(
-            matches!(&decisions[..], [Decision::Reject(Refusal::Invalid(_)), Decision::Commit(_)]),
-            "{decisions:?}"
-        );
+        assert_matches!(&decisions[..], [Decision::Reject(Refusal::Invalid(_)), Decision::Commit(_)]);
     }
 }
 
@@ -168,7 +167,7 @@ fn only_the_sender_may_edit_and_an_edit_takes_a_seq_but_no_message_no() {
     let record = event_of(&entry);
     assert_eq!((record.kind, record.seq, record.message_no), (EventKind::Edit, Seq::new(2), MessageNo::new(1)));
     assert_eq!(record.target.map(|target| (target.id, target.seq)), Some((EVENT, Seq::new(1))));
-    assert!(matches!(lane.refusal(edit("e", BEA)), Refusal::NotAllowed(_)));
+    assert_matches!(lane.refusal(edit("e", BEA)), Refusal::NotAllowed(_));
     let elsewhere = Action::Edit { message: EventId::from_u128(9), body: Bytes::new() };
     assert_eq!(lane.refusal(append(direct(), ANA, "x", elsewhere)), Refusal::NotFound);
 }
@@ -192,7 +191,7 @@ fn edits_and_changes_of_app_data_in_one_batch_build_on_each_other() {
     let expected = [("95?", 1), ("90?", 1), ("90?", 2)];
     assert_eq!(bodies, expected.map(|(content, state)| MessageBody { app_data: Some(data(state)), ..text(content) }));
     let of_user = Append { sender: ANA, authority: Authority::Member, ..set("s3", 3) };
-    assert!(matches!(lane.refusal(of_user), Refusal::Invalid(_)));
+    assert_matches!(lane.refusal(of_user), Refusal::Invalid(_));
 }
 
 #[test]
@@ -221,9 +220,9 @@ fn a_deletion_is_visible_to_later_commands_in_its_batch() {
         delete("d2", ANA),
         react("r2", BEA, "-", ReactionChange::Add),
     ]));
-    assert!(matches!(decisions[..2], [Decision::Commit(_), Decision::Commit(_)]));
+    assert_matches!(decisions[..2], [Decision::Commit(_), Decision::Commit(_)]);
     assert_eq!(decisions[2], Decision::Refuse(Refusal::NotFound));
-    assert!(matches!(decisions[3], Decision::Refuse(Refusal::NoChange(_))));
+    assert_matches!(decisions[3], Decision::Refuse(Refusal::NoChange(_)));
     assert_eq!(decisions[4], Decision::Refuse(Refusal::NotFound));
     assert_eq!(draft.batch.events.len(), 2);
     assert!(matches!(chatting().refusal(delete("d", BEA)), Refusal::NotAllowed(_)), "another's message");

@@ -1,5 +1,7 @@
 //! Tests of history access for new and merged members, and of deleted conversations.
 
+use std::assert_matches;
+
 use tertulia_wire::{
     client::HistoryAccess,
     cluster::{HandOver, Mark},
@@ -22,7 +24,7 @@ fn deleting_a_group_removes_all_members_including_those_added_in_the_same_batch(
     let mut lane = Lane::new();
     lane.made(append(GROUP, ANA, "1", Action::Create { name: "us".into(), users: vec![BEA] }));
     lane.details.of(GROUP).members_ever = Some(vec![ANA, BEA]);
-    assert!(matches!(lane.refusal(append(GROUP, ANA, "2", Action::DeleteConversation)), Refusal::NotAllowed(_)));
+    assert_matches!(lane.refusal(append(GROUP, ANA, "2", Action::DeleteConversation)), Refusal::NotAllowed(_));
     let batch = vec![
         append(GROUP, ANA, "3", Action::Add { users: vec![EVE] }),
         append(GROUP, EVE, "4", Action::Leave),

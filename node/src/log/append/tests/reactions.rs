@@ -1,5 +1,7 @@
 //! Reactions, and the votes of polls.
 
+use std::assert_matches;
+
 use ReactionChange::{Add, Remove};
 use serde_json::{Value, json};
 use tertulia_wire::{
@@ -213,7 +215,7 @@ fn a_change_of_app_data_does_not_void_votes_and_earlier_reactions_do_not_become_
     let app_data = json!({ "right": 1 }).to_string().parse().unwrap();
     let change = append(GROUP, BEA, "data", Action::SetAppData { message: MESSAGE, app_data });
     let (decision, _) = group.lane.append(Append { authority: Authority::App, ..change });
-    assert!(matches!(decision, Decision::Refuse(Refusal::NotAllowed(why)) if why.contains("votes")));
+    assert_matches!(decision, Decision::Refuse(Refusal::NotAllowed(why)) if why.contains("votes"));
 
     for (reaction, is_refused) in [(PIZZA, true), (CLOSING, true), ("👍", false)] {
         let mut group = Group::new(None, &[reaction.to_owned()]);

@@ -1,5 +1,7 @@
 //! The app's rules: closed conversations, slow mode, and silent and conditional messages.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_wire::{Open, cluster::AppendFacts};
 
@@ -35,7 +37,7 @@ fn together(lane: &mut Lane, appends: [Append; 2]) -> Vec<Decision> {
 fn only_the_back_end_can_close_a_conversation_or_write_to_a_closed_one() {
     let mut lane = group();
     for settings in [json!({ "closed": true }), json!({ "closed_reason": "mine" }), json!({ "type": "official" })] {
-        assert!(matches!(lane.refusal(set(ANA, settings)), Refusal::NotAllowed(_)));
+        assert_matches!(lane.refusal(set(ANA, settings)), Refusal::NotAllowed(_));
     }
     let before = event_of(&lane.made(send(ANA, "before"))).id;
     lane.knows_message(GROUP, before, ANA, ANA, 2);

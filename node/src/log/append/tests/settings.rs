@@ -1,5 +1,7 @@
 //! Tests of settings: permissions, limits, and joining a group.
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_wire::{
     Open,
@@ -39,14 +41,14 @@ fn a_plain_member_changes_no_rules_and_withdraws_no_invitation_of_another() {
     lane.made(invite(ANA, CODE, NOW_MS + 1));
     lane.made(update(BEA, json!({ "settings": { "description": "ours" } })));
     for change in [json!({ "settings": { "open": true } }), json!({ "withdraw": Invitation::id_of(GROUP, CODE) })] {
-        assert!(matches!(lane.refusal(update(BEA, change)), Refusal::NotAllowed(_)));
+        assert_matches!(lane.refusal(update(BEA, change)), Refusal::NotAllowed(_));
     }
 }
 
 #[test]
 fn an_invitation_ends_when_it_expires_or_its_creator_is_removed() {
     let mut lane = group();
-    assert!(matches!(lane.refusal(invite(BEA, CODE, NOW_MS)), Refusal::Invalid(_)));
+    assert_matches!(lane.refusal(invite(BEA, CODE, NOW_MS)), Refusal::Invalid(_));
     lane.made(invite(BEA, CODE, NOW_MS + 1));
     let late = Request::Append(Box::new(join(EVE, CODE)));
     let (_, draft) =
@@ -63,12 +65,12 @@ fn an_update_beyond_a_limit_changes_nothing() {
     for number in 0..INVITATIONS_MAX {
         lane.made(invite(ANA, &format!("{CODE}{number}"), NOW_MS + 1));
     }
-    assert!(matches!(lane.refusal(invite(ANA, CODE, NOW_MS + 1)), Refusal::LimitReached(_)));
+    assert_matches!(lane.refusal(invite(ANA, CODE, NOW_MS + 1)), Refusal::LimitReached(_));
     for id in (1..=PINS_MAX as u128).map(EventId::from_u128) {
         lane.knows_message(GROUP, id, ANA, BEA, 1);
         lane.made(update(ANA, json!({ "pin": id })));
     }
     let beyond = update(ANA, json!({ "pin": EventId::from_u128(99), "settings": { "open": true } }));
-    assert!(matches!(lane.refusal(beyond), Refusal::LimitReached(_)));
+    assert_matches!(lane.refusal(beyond), Refusal::LimitReached(_));
     assert_eq!(lane.refusal(join(EVE, CODE)), Refusal::NotFound, "it is not open");
 }

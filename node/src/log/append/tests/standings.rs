@@ -1,5 +1,7 @@
 //! Watermarks, blocks, typing.
 
+use std::assert_matches;
+
 use tertulia_wire::{
     Role,
     cluster::{Block, BlockChange, ConversationView, DeliverStanding, Mark, Marked, Typing},
@@ -173,7 +175,7 @@ fn a_block_refuses_sends_in_both_directions_and_writes_no_event() {
         Decision::Commit(Due::Answer(CallReply::Block)),
         "nothing to lift, if this is still the owner"
     );
-    assert!(matches!(decisions[1], Decision::Refuse(Refusal::Invalid(_))));
+    assert_matches!(decisions[1], Decision::Refuse(Refusal::Invalid(_)));
     assert_eq!((draft.batch.slots.len(), draft.batch.conversations.len(), draft.batch.standings.len()), (1, 0, 0));
 }
 

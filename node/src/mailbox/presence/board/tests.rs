@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use tertulia_wire::{cluster::UnwatchPresence, limits::PRESENCE_USERS_MAX};
 
 use super::*;
@@ -225,7 +227,7 @@ fn presence_watches_are_limited_per_session_and_end_on_unwatch_or_disconnect() {
     stage.look_up();
     stage.take_effects();
     stage.watch(2, &[ANA]);
-    assert!(matches!(stage.take_effects()[..], [Effect::Refuse { refusal: Refusal::LimitReached(_), .. }]));
+    assert_matches!(stage.take_effects()[..], [Effect::Refuse { refusal: Refusal::LimitReached(_), .. }]);
     stage.board.unwatch(&UnwatchPresence { slot: SLOT, session: SESSION, users: many[..1].to_vec() }, ROUTER);
     stage.watch(3, &[ANA]);
     stage.look_up();

@@ -1,5 +1,7 @@
 //! Tests of how commands are run and answered.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -26,7 +28,7 @@ fn a_held_send_is_tried_again_with_the_same_temp_id_and_later_ones_wait() {
     assert_eq!((append.temp_id.as_str(), attempt), ("hi", 1));
     assert!(it.send(2).is_empty());
     let effects = it.done(again, appended(1));
-    assert!(matches!(&effects[..], [Effect::Reply { id: Some(1), .. }, Effect::Start { .. }]), "{effects:?}");
+    assert_matches!(&effects[..], [Effect::Reply { id: Some(1), .. }, Effect::Start { .. }]);
 }
 
 #[test]
@@ -41,10 +43,7 @@ fn commands_about_presence_are_carried_out_one_after_another() {
         panic!("{effects:?}")
     };
     let effects = it.done(ticket, Outcome::Answered(CallReply::WatchPresence(vec![])));
-    assert!(
-        matches!(effects[..], [Effect::Reply { id: Some(2), .. }, Effect::Start { job: Job::Unwatch(_), .. }]),
-        "{effects:?}"
-    );
+    assert_matches!(effects[..], [Effect::Reply { id: Some(2), .. }, Effect::Start { job: Job::Unwatch(_), .. }]);
 }
 
 #[test]
@@ -64,15 +63,15 @@ fn history_read_and_presence_commands_start_the_matching_job() {
     let mut it = Fixture::attached();
     let conversation_id = ConversationId::from_u128(8);
     let query = HistoryQuery { conversation_id, after_seq: Some(Seq::new(4)), before_seq: None, limit: Some(10) };
-    assert!(matches!(call(&it.command(1, &Command::History(query))), Call::History(_)));
+    assert_matches!(call(&it.command(1, &Command::History(query))), Call::History(_));
     let mark = Mark { conversation_id, seq: Seq::new(4) };
-    assert!(matches!(call(&it.command(2, &Command::Read(mark))), Call::Mark(_)));
+    assert_matches!(call(&it.command(2, &Command::Read(mark))), Call::Mark(_));
     let users = PresenceQuery { user_ids: vec![bob()] };
     let effects = it.command(3, &Command::SubscribePresence(users.clone()));
-    assert!(matches!(&effects[..], [Effect::Start { job: Job::Watch(_), .. }]), "{effects:?}");
+    assert_matches!(&effects[..], [Effect::Start { job: Job::Watch(_), .. }]);
     it.done(ticket(&effects), held());
     let effects = it.command(4, &Command::UnsubscribePresence(users));
-    assert!(matches!(&effects[..], [Effect::Start { job: Job::Unwatch(_), .. }]), "{effects:?}");
+    assert_matches!(&effects[..], [Effect::Start { job: Job::Unwatch(_), .. }]);
 }
 
 #[test]
@@ -156,12 +155,12 @@ fn typing_is_answered_at_once_and_passed_on_once_a_second() {
     let mut it = Fixture::attached();
     let ok = Effect::DelayableReply { id: Some(1), reply: Reply::Ok };
     let effects = typing(&mut it, 5);
-    assert!(matches!(call(&effects), Call::Typing(typing) if typing.typing && typing.origin == Some(SESSION)));
+    assert_matches!(call(&effects), Call::Typing(typing) if typing.typing && typing.origin == Some(SESSION));
     assert_eq!(effects.last(), Some(&ok));
     assert_eq!(typing(&mut it, 5), [ok]);
     assert_eq!(typing(&mut it, 6).len(), 2, "another conversation");
     it.pass(Duration::from_secs(1));
-    assert!(matches!(typing(&mut it, 5)[..], [Effect::OneWay(_), _]));
+    assert_matches!(typing(&mut it, 5)[..], [Effect::OneWay(_), _]);
     assert_eq!(it.core.in_flight(), 0);
 }
 
@@ -181,7 +180,7 @@ fn typing_is_not_forwarded_for_a_user_who_hides_presence() {
     let set = it.command(2, &Command::SetProfile(change));
     let Outcome::Answered(CallReply::Attach(attached)) = attached(|_| ()) else { panic!() };
     let effects = it.done(ticket(&set), Outcome::Answered(CallReply::SetProfile(attached.profile)));
-    assert!(matches!(&effects[..], [Effect::Reply { id: Some(2), reply: Reply::Profile(_) }]), "{effects:?}");
+    assert_matches!(&effects[..], [Effect::Reply { id: Some(2), reply: Reply::Profile(_) }]);
     assert_eq!(typing(&mut it, 5).len(), 2);
 }
 

@@ -6,6 +6,8 @@ mod lifecycle;
 mod renew;
 mod sign_out;
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use rcgen::KeyPair;
 use tertulia_cluster_client::{HoldReason, Key};
@@ -94,7 +96,7 @@ impl Fixture {
         let mut it = Self::with(change);
         let ticket = ticket(&it.hello(1));
         let effects = it.done(ticket, attached(|_| ()));
-        assert!(matches!(effects[..], [Effect::Reply { id: Some(1), reply: Reply::Welcome(_) }]), "{effects:?}");
+        assert_matches!(effects[..], [Effect::Reply { id: Some(1), reply: Reply::Welcome(_) }]);
         it
     }
 

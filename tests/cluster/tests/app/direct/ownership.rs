@@ -1,6 +1,6 @@
 //! What the app owns: names and pictures, groups, messages and bans.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -49,9 +49,9 @@ async fn the_app_can_lock_profile_fields_and_restrict_picture_hosts() {
     };
     assert_eq!(set(json!({ "picture_url": "https://tracker.test/b.png" })).await, "forbidden");
     assert_eq!(set(json!({ "description": "new" })).await, "ok");
-    assert!(matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(TRACKER)));
+    assert_matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(TRACKER));
     for change in [json!({ "name": "Support" }), json!({ "custom": { "a": 1 } }), json!({ "avatar_url": TRACKER })] {
-        assert!(matches!(socket.call(command("profile:set", &change)).await, Reply::Error(_)));
+        assert_matches!(socket.call(command("profile:set", &change)).await, Reply::Error(_));
         assert_eq!(ana.ask("PATCH", "/profile", change).await.0, 403);
     }
     ana.ok("PATCH", "/profile", json!({ "avatar_url": "https://cdn.test/a.png", "shares_presence": false })).await;

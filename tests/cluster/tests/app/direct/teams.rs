@@ -3,6 +3,8 @@
 mod guests;
 mod strict;
 
+use std::assert_matches;
+
 use serde_json::{Value, json};
 use tertulia_shard_map::{derived_group_id, own_group_id};
 use tertulia_test_support::{Builder, Client, Cluster, Member, Receiver, client, eventually};
@@ -75,7 +77,7 @@ async fn a_token_must_have_its_accounts_team() {
         );
     }
     let renewal = Command::Renew(RenewSession { token: with_token(cluster, "ana", Some("b")).token });
-    assert!(matches!(hello(&ana).await.0.call(renewal).await, Reply::Error(it) if it.code == ErrorCode::Unauthorized));
+    assert_matches!(hello(&ana).await.0.call(renewal).await, Reply::Error(it) if it.code == ErrorCode::Unauthorized);
     for change in [json!({ "team": "b", "name": "moved" }), json!({ "teamless": true })] {
         assert_eq!(app.ask("PATCH", "/users/ana", change).await.0, 403);
     }
@@ -273,7 +275,7 @@ async fn a_guessed_id_does_not_reveal_another_teams_group() {
     let [ana, _, ada] = people(cluster).await;
     assert_eq!(ana.group("rest", &[], json!({})).await, ana.group("rest", &[], json!({})).await);
     let create = command("conversation:create", &json!({ "temp_id": "socket", "name": "x" }));
-    assert!(matches!(hello(&ana).await.0.call(create).await, Reply::Ack(_)));
+    assert_matches!(hello(&ana).await.0.call(create).await, Reply::Ack(_));
     for temp_id in ["rest", "socket", "none"] {
         for (derive, status) in [derived_group_id, own_group_id].into_iter().zip([201, 422]) {
             let id = derive(cluster.login_in_team("ana", None).user, temp_id);

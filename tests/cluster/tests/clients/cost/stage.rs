@@ -1,6 +1,7 @@
 //! Accounts of any size, apps that perform one action at a time, and what Postgres does for them.
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     io::{BufRead as _, BufReader, Write as _},
     path::Path,
@@ -60,7 +61,7 @@ impl Stage {
             let text = format!("message {number}: {}", "long text ".repeat(if number % 3 == 0 { 200 } else { 5 }));
             if sending.len() == NEWEST || is_new {
                 for id in std::mem::take(&mut sending) {
-                    assert!(matches!(own.reply(id).await, Reply::Ack(_)));
+                    assert_matches!(own.reply(id).await, Reply::Ack(_));
                 }
             }
             let to = if is_new || is_unread {
@@ -80,7 +81,7 @@ impl Stage {
             }
         }
         for id in sending {
-            assert!(matches!(own.reply(id).await, Reply::Ack(_)));
+            assert_matches!(own.reply(id).await, Reply::Ack(_));
         }
         Account { login, peers }
     }

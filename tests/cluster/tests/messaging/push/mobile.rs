@@ -1,6 +1,7 @@
 //! What a shipped app asks for: providers, texts, events, withdrawals, and the reason for each outcome.
 
 use std::{
+    assert_matches,
     sync::atomic::{AtomicU64, Ordering},
     time::UNIX_EPOCH,
 };
@@ -263,7 +264,7 @@ async fn a_message_that_is_deleted_at_once_is_not_pushed_or_is_withdrawn(scene: 
 async fn each_outcome_has_its_reason(scene: &Scene) {
     let (emil, phone) = (scene.reader("emil").await, FakeExpo::token(5));
     emil.outcome_is("message", &emil.gets("secreto").await, "no_device").await;
-    assert!(matches!(emil.ctl(&["test"]), (false, said) if said.contains("emil has no device")));
+    assert_matches!(emil.ctl(&["test"]), (false, said) if said.contains("emil has no device"));
     let device = iphone(&phone, json!({ "provider": "expo", "language": "es", "withdraw": true }));
     emil.ask("POST", REGISTER, device).await;
 
@@ -293,7 +294,7 @@ async fn each_outcome_has_its_reason(scene: &Scene) {
     let broken = FakeApns::token(5);
     scene.apns.refuse(&broken, 503, "ServiceUnavailable");
     emil.ask("POST", REGISTER, iphone(&broken, json!({ "provider": "apns" }))).await;
-    assert!(matches!(emil.ctl(&["test"]), (false, said) if said.contains("ServiceUnavailable")));
+    assert_matches!(emil.ctl(&["test"]), (false, said) if said.contains("ServiceUnavailable"));
     let (_, said) = emil.ctl(&["attempts"]);
     assert!(!["secreto", "withdrawal", &phone, &broken].iter().any(|it| said.contains(it)), "{said}");
 }

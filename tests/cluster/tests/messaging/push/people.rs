@@ -1,6 +1,7 @@
 //! Who is notified, of what, and on which devices.
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     fs,
     time::{Duration, Instant, UNIX_EPOCH},
@@ -92,7 +93,7 @@ async fn a_session_that_does_not_acknowledge_in_time_is_not_enough(stage: &Stage
     assert_eq!(events(&sent), [("dora".to_owned(), event.id.to_string())]);
     let acknowledged = carlos.send(dora.user, "t2", "two").await;
     let mark = Mark { conversation_id: acknowledged.conversation_id, seq: acknowledged.seq };
-    assert!(matches!(session.call(Command::Delivered(mark)).await, Reply::Marked(_)));
+    assert_matches!(session.call(Command::Delivered(mark)).await, Reply::Marked(_));
     stage.nothing_more(&["dora"], 1).await;
 }
 

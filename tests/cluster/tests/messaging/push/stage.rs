@@ -1,6 +1,6 @@
 //! A cluster whose workers send to a fake FCM.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
@@ -95,7 +95,7 @@ pub fn events(sent: &[Sent]) -> Vec<(String, String)> {
 
 pub async fn read(client: &mut Client, conversation_id: ConversationId, seq: Seq) {
     let reply = client.call(Command::Read(Mark { conversation_id, seq })).await;
-    assert!(matches!(reply, Reply::Marked(_)), "{reply:?}");
+    assert_matches!(reply, Reply::Marked(_));
 }
 
 pub async fn create(client: &mut Client, with: &[&Login]) -> ConversationId {

@@ -1,6 +1,7 @@
 //! Failures of push services, workers, Redis and nodes only delay notifications, and never duplicate them.
 
 use std::{
+    assert_matches,
     collections::BTreeSet,
     time::{Duration, Instant},
 };
@@ -172,7 +173,7 @@ async fn who_has_left_is_not_notified_of_what_was_said_before(telling: &mut Tell
     let user_ids: Vec<_> = members.iter().map(|member| member.user).collect();
     let removal = json!({ "conversation_id": group, "user_ids": user_ids, "temp_id": "out" });
     let removed = ana.call(Command::RemoveMembers(serde_json::from_value(removal).unwrap())).await;
-    assert!(matches!(removed, Reply::Ack(_)), "{removed:?}");
+    assert_matches!(removed, Reply::Ack(_));
     let is_unneeded = |line: &str| line.starts_with("tertulia_worker_jobs_total{") && line.contains("not_visible");
     eventually("a job to be found unneeded", async || {
         for worker in WORKERS {
@@ -315,7 +316,7 @@ async fn a_retried_dead_letter_is_pushed_unless_its_message_was_delivered() {
     }
     let mut session = stage.cluster.connect(2, "carla").await;
     let mark = Mark { conversation_id: seen.conversation_id, seq: seen.seq };
-    assert!(matches!(session.call(Command::Delivered(mark)).await, Reply::Marked(_)));
+    assert_matches!(session.call(Command::Delivered(mark)).await, Reply::Marked(_));
 
     stage.fcm.behave(Behaviour::Well);
     let retried = stage.cluster.ctl(&["queue", "retry", "push", "--all"]);

@@ -1,6 +1,6 @@
 //! Deploys under traffic, and what goes wrong during them.
 
-use std::time::Instant;
+use std::{assert_matches, time::Instant};
 
 use tertulia_test_support::{Client, Cluster, Container, Member, eventually, eventually_within, succeeded};
 use tertulia_wire::{
@@ -27,7 +27,7 @@ async fn a_deploy_hands_over_without_resetting_client_sync() {
         session.pushes_until_closed().await;
         wait_displaced(&old).await;
         for format in [Format::Json, Format::MessagePack] {
-            assert!(matches!(Client::connect(&old.ws_url(), format).await.push().await, Push::GoAway(_)));
+            assert_matches!(Client::connect(&old.ws_url(), format).await.push().await, Push::GoAway(_));
         }
         assert!(!is_reset(&new, rev).await, "{}", new.log());
         assert!(old.terminate().await.success());

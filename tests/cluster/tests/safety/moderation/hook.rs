@@ -1,6 +1,6 @@
 //! The app's back end decides on each message.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{
@@ -69,7 +69,7 @@ pub async fn play(stage: &Stage) {
         ids.push(bea.begin(&write).await);
     }
     for (id, seq) in ids.into_iter().zip(3..) {
-        assert!(matches!(bea.reply(id).await, Reply::Ack(ack) if ack.message.seq.get() == seq));
+        assert_matches!(bea.reply(id).await, Reply::Ack(ack) if ack.message.seq.get() == seq);
     }
 
     hook.answer(HookResponse::Fail);

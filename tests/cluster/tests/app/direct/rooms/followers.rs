@@ -1,6 +1,6 @@
 //! Following a room.
 
-use std::time::Duration;
+use std::{assert_matches, time::Duration};
 
 use tertulia_test_support::FakeFcm;
 
@@ -24,7 +24,7 @@ async fn nothing_reveals_a_follower_to_members_or_to_other_followers() {
     let (mut anas, others) =
         (room.connect(1, &ana.token).await, [room.connect(1, &host.token).await, room.connect(2, &bea.token).await]);
     anas.ask("room:follow").await.unwrap();
-    assert!(matches!(anas.socket.push().await, Push::Resync(_)));
+    assert_matches!(anas.socket.push().await, Push::Resync(_));
     assert_eq!(host.write(&room.path, "news").await, "ok");
     anas.follows_with(Some(1)).await;
     anas.call(about("dm:read", room.id, json!({ "seq": 5 }))).await.unwrap();

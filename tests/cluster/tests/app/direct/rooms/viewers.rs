@@ -1,5 +1,7 @@
 //! What signed-in users do in a room that they have not joined.
 
+use std::assert_matches;
+
 use super::*;
 
 #[tokio::test]
@@ -161,6 +163,6 @@ async fn profiles_of_a_rooms_writers_are_visible_to_a_stranger_only_while_watchi
     for (step, found) in [("room:watch", 1), ("room:unwatch", 0)] {
         anas.ask(step).await.unwrap();
         let reply = anas.socket.call(command("profile:get", &json!({ "user_ids": ["bea", "host"] }))).await;
-        assert!(matches!(&reply, Reply::Profiles(list) if list.users.len() == found), "{reply:?}");
+        assert_matches!(&reply, Reply::Profiles(list) if list.users.len() == found);
     }
 }

@@ -1,5 +1,7 @@
 //! People without an account.
 
+use std::assert_matches;
+
 use super::*;
 use crate::safety::retention::upload;
 
@@ -56,7 +58,7 @@ async fn visitors_get_file_links_are_limited_in_number_and_are_disconnected_on_t
     let hello = async || {
         Client::connect(&cluster.ws_url(1), Format::Json).await.call(Command::Hello(client::hello(&token))).await
     };
-    assert!(matches!(hello().await, Reply::Error(it) if it.code == ErrorCode::Overloaded));
+    assert_matches!(hello().await, Reply::Error(it) if it.code == ErrorCode::Overloaded);
     room.watch(1, &ana.token).await;
     let expiring = json!({ "sub": null, "tertulia_room": room.id, "exp": cluster.now_ms() / 1000 });
     let expiring = cluster.login_with_claims("any", expiring).await.token;

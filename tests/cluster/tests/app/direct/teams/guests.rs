@@ -1,5 +1,7 @@
 //! Members from outside a conversation's team.
 
+use std::assert_matches;
+
 use super::*;
 
 async fn roles(app: &Caller<'_>, group: &str) -> Vec<String> {
@@ -31,7 +33,7 @@ async fn a_guest_never_inherits_a_group_and_only_the_back_end_promotes_one() {
         assert_eq!(roles(&app, &group).await[..3], ["abe owner", "ada admin", "gone member"]);
         let (mut socket, id) = (hello(&abe).await.0, group.replace("/conversations/", ""));
         let leave = command("conversation:leave", &json!({ "conversation_id": id, "temp_id": "bye" }));
-        assert!(matches!(socket.call(leave).await, Reply::Ack(_)));
+        assert_matches!(socket.call(leave).await, Reply::Ack(_));
         assert!(roles(&app, &group).await.iter().all(|it| !it.ends_with("owner")));
         assert_eq!(app.get(&group).await["settings"]["app_owned"], true);
         cluster.assert_no_errors();
