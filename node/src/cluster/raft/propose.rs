@@ -189,6 +189,11 @@ impl Raft {
     fn not_leader(&self, leader: Option<RaftNodeId>) -> ProposeError {
         let is_member =
             self.inner.raft.metrics().borrow_watched().membership_config.membership().nodes().next().is_some();
-        if is_member { ProposeError::NotLeader { leader: leader.map(node_id) } } else { ProposeError::NotInitialised }
+        // A new member can hear its leader's heartbeat before it has the log.
+        if is_member || leader.is_some() {
+            ProposeError::NotLeader { leader: leader.map(node_id) }
+        } else {
+            ProposeError::NotInitialised
+        }
     }
 }
