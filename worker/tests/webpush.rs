@@ -28,7 +28,9 @@ type Requests = mpsc::UnboundedReceiver<(HeaderMap, Bytes)>;
 
 fn settings(private_hosts: PrivateHosts) -> WebPushSettings {
     WebPushSettings {
-        vapid_private_key_pem: rcgen::KeyPair::generate().expect("a key").serialize_pem(),
+        vapid_private_key_pem: rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+            .expect("a key")
+            .serialize_pem(),
         contact: "mailto:ops@tertulia.test".to_owned(),
         app_scheme: "tertulia".to_owned(),
         timeout: DEADLINE,

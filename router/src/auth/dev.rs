@@ -79,7 +79,8 @@ mod tests {
     #[test]
     fn dev_sign_in_off_loopback_requires_an_explicit_setting() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, rcgen::KeyPair::generate().unwrap().serialize_pem()).unwrap();
+        std::fs::write(&file, rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem())
+            .unwrap();
         let on = AuthConfig { dev_signing_key_file: Some(file.path().into()), ..AuthConfig::default() };
         let allowed = AuthConfig { dev_sign_in_off_loopback: true, ..on.clone() };
         for (address, is_loopback) in
@@ -94,7 +95,7 @@ mod tests {
 
     #[test]
     fn two_dev_tokens_issued_in_the_same_second_have_different_sign_in_ids() {
-        let key = rcgen::KeyPair::generate().unwrap();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let signer = DevSigner::new(key.serialize_pem().as_bytes(), "tests").unwrap();
         let verifier = Verifier::new(key.public_key_pem().as_bytes(), "tests").unwrap();
         let [phone, laptop] = [(); 2].map(|()| {
@@ -106,7 +107,7 @@ mod tests {
 
     #[test]
     fn a_signed_token_verifies() {
-        let key = rcgen::KeyPair::generate().unwrap();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let signer = DevSigner::new(key.serialize_pem().as_bytes(), "tests").unwrap();
         let verifier = Verifier::new(key.public_key_pem().as_bytes(), "tests").unwrap();
         let name: DevName = "bob".parse().unwrap();

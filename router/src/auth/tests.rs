@@ -32,7 +32,7 @@ fn claims() -> Claims {
     }
 }
 
-static ISSUER_KEY: LazyLock<KeyPair> = LazyLock::new(|| KeyPair::generate().unwrap());
+static ISSUER_KEY: LazyLock<KeyPair> = LazyLock::new(|| KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap());
 
 fn sign_with(claims: &impl Serialize, key: &KeyPair) -> String {
     let key = EncodingKey::from_ec_pem(key.serialize_pem().as_bytes()).unwrap();
@@ -88,7 +88,10 @@ fn a_token_is_rejected_before_its_nbf_allowing_for_clock_skew() {
 
 #[test]
 fn a_token_signed_by_another_key_is_refused() {
-    assert_eq!(verify(&sign_with(&claims(), &KeyPair::generate().unwrap())), Err(TokenError::Signature));
+    assert_eq!(
+        verify(&sign_with(&claims(), &KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap())),
+        Err(TokenError::Signature)
+    );
 }
 
 #[test]

@@ -115,7 +115,7 @@ impl FakeApns {
 
     /// Revokes the key, and writes a new one to its file.
     pub fn replace_key(&self) {
-        let key = rcgen::KeyPair::generate().expect("a key");
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         self.book.lock().public_key = key.public_key_raw().to_vec();
         std::fs::write(self.key.path(), key.serialize_pem()).expect("the file can be written");
     }

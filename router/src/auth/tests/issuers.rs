@@ -176,7 +176,7 @@ fn user_per_team_prefixes_the_user_id_with_the_team_and_locked_names_ignore_the_
 
 #[test]
 fn a_key_embedded_in_a_token_header_is_ignored_and_a_critical_extension_is_rejected() {
-    let stranger = KeyPair::generate().unwrap();
+    let stranger = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let [x, y] = [1..33, 33..65].map(|part| URL_SAFE_NO_PAD.encode(&stranger.public_key_raw()[part]));
     let token = |header: Value, key: &KeyPair| {
         let key = EncodingKey::from_ec_pem(key.serialize_pem().as_bytes()).unwrap();

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     fn pem() -> String {
-        rcgen::KeyPair::generate().unwrap().serialize_pem()
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem()
     }
 
     #[test]

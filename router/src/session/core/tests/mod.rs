@@ -50,7 +50,7 @@ impl Fixture {
     }
 
     fn with(change: impl FnOnce(&mut Policy)) -> Self {
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let mut policy = Policy {
             hello_timeout: Duration::from_secs(10),
             ping_interval: Duration::from_secs(25),

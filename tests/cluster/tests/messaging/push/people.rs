@@ -21,7 +21,8 @@ use crate::fixtures::commands::FAR_MS;
 #[tokio::test]
 async fn users_are_notified_once_on_their_own_devices_according_to_their_settings() {
     let key = NamedTempFile::new().unwrap();
-    fs::write(key.path(), rcgen::KeyPair::generate().unwrap().serialize_pem()).unwrap();
+    fs::write(key.path(), rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem())
+        .unwrap();
     let stage = Stage::new(PUSH_AFTER, |builder| {
         let builder = builder.set("push.vapid_private_key_file", key.path().display());
         builder.set("push.vapid_contact", "mailto:push@example.org").set("push.browser_services", "127.0.0.1")
