@@ -156,6 +156,18 @@ async fn a_leader_that_is_cut_off_commits_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_voter_stays_led_while_nothing_is_written() {
+    let cluster = Cluster::initialised().await;
+    let leader = cluster.leader(None).await;
+    let raft = &cluster.members[&leader].raft;
+    raft.set_voters(&[leader].into()).await.unwrap();
+    cluster.cut_off.send_replace(vec![leader]);
+    tokio::time::sleep(raft.inner.leaderless_max).await;
+    assert!(raft.is_led());
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_with_a_forged_sender_or_unknown_format_is_rejected() {
     let cluster = Cluster::initialised().await;
     let leader = cluster.leader(None).await;

@@ -200,7 +200,8 @@ impl Raft {
     /// Whether there is a leader with a majority behind it, as far as this node knows. It stays true during a normal
     /// election.
     pub fn is_led(&self) -> bool {
-        self.inner.led.borrow().is_some_and(|at| at.elapsed() < self.inner.leaderless_max)
+        let latest = status::led_at(&self.inner.raft.metrics().borrow_watched());
+        latest.max(*self.inner.led.borrow()).is_some_and(|at| at.elapsed() < self.inner.leaderless_max)
     }
 
     /// Sends a heartbeat to the other voters in the background, with `within` as its timeout.

@@ -7,7 +7,10 @@ use openraft::{
     RaftMetrics, ServerState,
     errors::Fatal,
     rt::WatchReceiver,
-    type_config::alias::{InstantOf, WatchReceiverOf},
+    type_config::{
+        TypeConfigExt,
+        alias::{InstantOf, WatchReceiverOf},
+    },
 };
 use tertulia_shard_map::NodeId;
 use tertulia_wire::cluster::RaftMember;
@@ -111,10 +114,14 @@ fn leadership(metrics: &Metrics) -> Leadership {
 
 /// When there last was a leader with a majority behind it, as far as this node knows. A partitioned leader still
 /// reports itself as leader, so its last quorum acknowledgement counts. A follower counts its leader's last request.
-fn led_at(metrics: &Metrics) -> LedAt {
+pub(super) fn led_at(metrics: &Metrics) -> LedAt {
     let at = match leadership(metrics) {
         Leadership::Unknown => None,
         Leadership::Following { .. } => metrics.last_leader_contact,
+        // The only voter is its own majority, and gets no acknowledgement.
+        Leadership::Leading { .. } if metrics.membership_config.voter_ids().eq([metrics.id]) => {
+            Some(Types::now().into())
+        }
         Leadership::Leading { .. } => metrics.last_quorum_acked,
     };
     at.map(|at| at.into_inner())
@@ -151,7 +158,7 @@ pub(super) async fn follow(
 mod tests {
     use std::time::Duration;
 
-    use openraft::{rt::WatchSender, type_config::TypeConfigExt};
+    use openraft::rt::WatchSender;
 
     use super::*;
 
