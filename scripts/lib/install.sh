@@ -251,8 +251,8 @@ conda_tools() {
     made_of "$ROOT/target/$1" "${*:2}" micromamba create --quiet --yes --prefix "$ROOT/target/$1" -c conda-forge "${@:2}"
 }
 
-# install_llvm_tools NAME: installs the tools of the compiler's version of LLVM into target/NAME.
-install_llvm_tools() { conda_tools "$1" "llvm-tools=$(rustc -vV | sed -n 's/^LLVM version: //p')"; }
+# install_llvm_tools NAME: installs the tools of the compiler's version of LLVM, or of the newest before it, into target/NAME.
+install_llvm_tools() { conda_tools "$1" "llvm-tools<=$(rustc -vV | sed -n 's/^LLVM version: //p')"; }
 
 # For the tests of the chart. Helm goes into target/helm, unless the user has one.
 install_chart_tools() {

@@ -5,13 +5,11 @@
 find_profdata() {
     [[ -z ${LLVM_PROFDATA:-} ]] || return 0
     LLVM_PROFDATA=$(rustc --print target-libdir)/../bin/llvm-profdata
-    if [[ -x $LLVM_PROFDATA ]]; then return; fi
-    if command -v micromamba >/dev/null; then
-        install_llvm_tools llvm
-        LLVM_PROFDATA=$ROOT/target/llvm/bin/llvm-profdata
-    else
-        rustup component add llvm-tools || die "--pgo needs llvm-profdata: install rustup or micromamba, or set LLVM_PROFDATA"
-    fi
+    if [[ -x $LLVM_PROFDATA ]] || timeout 300 rustup component add llvm-tools; then return; fi
+    command -v micromamba >/dev/null || die "--pgo needs llvm-profdata: install rustup or micromamba, or set LLVM_PROFDATA"
+    # conda-forge may lag behind the compiler. try_pgo_tools finds out whether that matters.
+    install_llvm_tools llvm
+    LLVM_PROFDATA=$ROOT/target/llvm/bin/llvm-profdata
 }
 
 # Takes a small program through all steps, which shows that the compiler and llvm-profdata understand each other's files.
