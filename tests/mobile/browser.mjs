@@ -27,17 +27,19 @@ export async function serve(test, folder) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-/** Runs in the page, where expo-sqlite's worker answers each call with one message. */
+/** Runs in the page, where expo-sqlite's worker answers each call with one message. Other messages have no id. */
 export function countSqliteCalls() {
   globalThis.Worker = class extends globalThis.Worker {
     constructor(...values) {
       super(...values);
       globalThis.sqliteCalls = 0;
-      this.addEventListener("message", () => globalThis.sqliteCalls--);
+      this.addEventListener("message", ({ data }) => {
+        if ("id" in data) globalThis.sqliteCalls--;
+      });
     }
-    postMessage(...values) {
-      globalThis.sqliteCalls++;
-      super.postMessage(...values);
+    postMessage(message, ...values) {
+      if ("id" in message) globalThis.sqliteCalls++;
+      super.postMessage(message, ...values);
     }
   };
 }
