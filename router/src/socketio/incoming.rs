@@ -35,10 +35,10 @@ impl FromMessage<LocalAdapter> for Incoming {
     type Error = !;
 
     fn from_message(socket: Arc<Socket>, mut arguments: Value, ack_id: Option<i64>) -> Result<Self, !> {
-        let ack = match ack_id {
-            Some(_) => Some(AckSender::from_message_parts(&socket, &mut arguments, &ack_id)?),
-            None => None,
-        };
+        let ack = ack_id.map(|_| {
+            let Ok(sender) = AckSender::from_message_parts(&socket, &mut arguments, &ack_id);
+            sender
+        });
         Ok(Self { arguments, ack })
     }
 }
