@@ -118,6 +118,30 @@ async fn a_member_that_missed_the_log_gets_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_returns_with_an_older_copy_of_its_log_catches_up() {
+    let mut cluster = Cluster::initialised().await;
+    let leader = cluster.leader(None).await;
+    let (copied, raft) = (cluster.any_but(leader), cluster.members[&leader].raft.clone());
+    let file = cluster.folder_of(copied).join(super::disk::FILE_NAME);
+    cluster.members[&copied].wait_for_map(|_| true).await;
+    cluster.stop_member(copied).await;
+    let copy = std::fs::read(&file).unwrap();
+    cluster.start_member(copied).await;
+    for incarnation in 1..=10 {
+        raft.propose_anywhere(cluster.started(2, incarnation), DEADLINE).await.unwrap();
+        cluster.members[&copied].wait_for_map(has_started(2, incarnation)).await;
+    }
+
+    cluster.stop_member(copied).await;
+    std::fs::write(&file, copy).unwrap();
+    cluster.start_member(copied).await;
+    // An election would hide the case, because a new leader knows nothing of what the member had.
+    cluster.members[&copied].raft.inner.raft.runtime_config().elect(false);
+    cluster.members[&copied].wait_for_map(has_started(2, 10)).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watch_channels_stay_open_after_raft_stops_until_its_handle_is_dropped() {
     let mut cluster = Cluster::initialised().await;
     let raft = cluster.members[&NodeId::new(1)].raft.clone();

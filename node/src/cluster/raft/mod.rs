@@ -288,6 +288,9 @@ fn settings(config: &RaftConfig) -> anyhow::Result<openraft::Config> {
         max_in_snapshot_log_to_keep: ENTRIES_KEPT_BEHIND_SNAPSHOT,
         // Otherwise a restarted leader stands for election at once, which can unseat its healthy successor.
         enable_leader_restore: Some(false),
+        // A node that was started from a copy of its folder lacks entries that the leader has seen it store. Otherwise
+        // the leader would never send them again.
+        allow_log_reversion: Some(true),
         ..openraft::Config::default()
     };
     settings.validate().context("invalid Raft timing settings")

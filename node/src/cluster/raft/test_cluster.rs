@@ -137,20 +137,25 @@ impl Cluster {
         Change::NodeStarted { node, incarnation: Incarnation::new(incarnation), address: self.addresses[&node].clone() }
     }
 
+    pub(super) fn folder_of(&self, node: NodeId) -> std::path::PathBuf {
+        self.folder.path().join(format!("node-{node}"))
+    }
+
     /// Starts a member, or starts it again on its old address and log.
     pub(super) async fn start_member(&mut self, node: NodeId) {
         let supervisor = Supervisor::new();
-        let identity = Identity::load(PeerName::Node(node), self.pki.files()).unwrap();
+        let identity = Arc::new(Identity::load(PeerName::Node(node), self.pki.files()).unwrap());
         let listen = match self.addresses.get(&node) {
             Some(address) => address.parse().unwrap(),
             None => (Ipv4Addr::LOCALHOST, 0).into(),
         };
-        let config = EndpointConfig::new(listen, Arc::new(identity));
-        let endpoint = Endpoint::bind(config, &supervisor).unwrap();
+        // A stopped member's socket closes a moment later.
+        let bind = async || Endpoint::bind(EndpointConfig::new(listen, Arc::clone(&identity)), &supervisor).ok();
+        let endpoint = tertulia_test_support::eventually("the member's address to be free", bind).await;
         self.addresses.insert(node, endpoint.local_address().to_string());
         let calls = Arc::new(Calls { node, raft: OnceLock::new(), cut_off: self.cut_off.subscribe() });
         endpoint.serve(calls.clone());
-        let raft = start_raft(node, &self.folder.path().join(format!("node-{node}")), &endpoint, &supervisor).await;
+        let raft = start_raft(node, &self.folder_of(node), &endpoint, &supervisor).await;
         assert!(calls.raft.set(raft.clone()).is_ok());
         self.members.insert(node, Member { raft, endpoint, supervisor });
     }
