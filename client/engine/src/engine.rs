@@ -364,8 +364,10 @@ impl Engine {
         }
         self.streams.end(|it| it.is(event.conversation_id, event.sender_id, &event.temp_id), step);
         let user = self.user;
-        let is_known =
-            self.windows.get(&event.conversation_id).is_some_and(|it| !it.is_unconfirmed && !it.is_deleted());
+        let is_known = self.windows.get_mut(&event.conversation_id).is_some_and(|window| {
+            window.check_order(event.seq, event.id);
+            !window.is_unconfirmed && !window.is_deleted()
+        });
         let window = self.windows.entry(event.conversation_id).or_insert_with(|| Window::new(event.conversation_id));
         window.reset_if_unconfirmed(&mut step.changes);
         let is_about_me = event.members.iter().any(|member| member.user_id == user);

@@ -161,6 +161,7 @@ impl Window {
         self.is_large = row.kind == ConversationKind::LargeGroup;
         self.last_at_ms = row.last_at_ms;
         self.not_before = None;
+        self.check_order(row.last_seq, row.last_event_id);
         if self.is_unconfirmed && !self.is_confirmed_by(row) {
             self.reset(changes);
         }
@@ -174,6 +175,14 @@ impl Window {
         self.newest = row.last_seq.max(self.last);
         if row.joined_seq > self.last.next() {
             self.drop_window(changes);
+        }
+    }
+
+    /// Marks the held events as unconfirmed if this event shows that the server has lost some. Ids grow with `seq`, so
+    /// a newer id at no later `seq` than the row's has taken the place of a lost event.
+    pub fn check_order(&mut self, seq: Seq, id: EventId) {
+        if self.is_member && self.row_newest.is_some_and(|(row_seq, row_id)| seq <= row_seq && id > row_id) {
+            self.mark_unconfirmed();
         }
     }
 

@@ -151,6 +151,26 @@ fn new_events_are_not_appended_to_unconfirmed_history_after_a_reset() {
 }
 
 #[test]
+fn a_newer_event_in_the_place_of_a_confirmed_one_drops_the_history() {
+    let [repeated, own, listed] = [2, 3, 4].map(with);
+    let mut rig = online(&[repeated, own, listed], 3);
+    // The mailbox has outlived the log, so its rows still name the lost events.
+    sync(&mut rig, Vec::new(), true);
+    sync(&mut rig, vec![row(repeated, 3, 3), row(own, 3, 3), row(listed, 3, 3)], false);
+    let second = |conversation_id, id| Event { conversation_id, id: EventId::from_u128(id), ..event(2, ANA, "a2") };
+    rig.push(Push::New(NewMessage { message: second(repeated, 2) }));
+    assert!(dropped(&rig).is_empty());
+
+    rig.push(Push::New(NewMessage { message: second(own, 20) }));
+    assert_eq!(dropped(&rig), [own]);
+    while !rig.sent.iter().any(|(_, command)| matches!(command, Command::Sync(_))) {
+        rig.wait(1);
+    }
+    sync(&mut rig, vec![row(repeated, 2, 2), row(own, 2, 20), row(listed, 2, 20)], false);
+    assert_eq!(dropped(&rig), [own, listed], "a row that is only late drops nothing");
+}
+
+#[test]
 fn events_from_before_the_first_sync_are_unconfirmed_after_an_owner_change() {
     let changed = |rig: &mut Rig| rig.push(Push::Resync(Resync { reason: ResyncReason::OwnerChanged }));
     let connected_again = |rig: &mut Rig| {
