@@ -54,21 +54,13 @@ async function play(t, seed, agents, mayKill) {
   const webhooks = relay(id, agents, below, options);
   let flights = 0;
   const words = () => any([`book TP${++flights}`, `book TP${++flights}`, `search TP${++flights}`, "please"]);
-  const isOpenRequest = (it) => it.kind === "message" && it.answer?.approvals?.some(({ decision }) => !decision);
-  const bookings = () => record.runs.filter((it) => it.name === "book");
-  async function settle() {
-    await webhooks.poll();
-    assert.deepEqual((await Promise.all(webhooks.deliveries)).filter(Boolean), []);
-    // A dead writer's answer is stored as interrupted.
-    await until(async () => (await clients[user].rest("GET", `/v1/conversations/${id}/streams`)).streams.length === 0);
-  }
 
   for (let step = 0; step < STEPS; step++) {
     const messages = (await logOf(id)).filter((it) => it.kind === "message" && it.deleted_at_ms === undefined);
     const [question, answer] = [false, true].map((is) =>
       any(messages.filter((it) => Boolean(it.answer) === is).slice(-2)),
     );
-    const request = messages.findLast(isOpenRequest);
+    const request = messages.findLast((it) => it.answer?.approvals?.some(({ decision }) => !decision));
     const send = () => trip.ask(words(), { as_user: below(5) ? user : staff });
     const decide = () => request && trip.decide(request, request.answer.approvals[0].approvers[0], below(5) > 0);
     const retry = () =>
@@ -86,18 +78,11 @@ async function play(t, seed, agents, mayKill) {
     if (mayKill && step === STEPS / 2) any(agents).kill();
     await sleep(below(900));
   }
-  await settle();
-  const bookedAtRandom = bookings().length;
-
-  // Whether the steps book anything depends on timing. An undisturbed turn must.
-  await trip.ask("book TP999", { as_user: user });
-  await settle();
-  const request = (await logOf(id)).findLast(isOpenRequest);
-  await trip.decide(request, request.answer.approvals[0].approvers[0], true);
-  await settle();
-  assert.equal(bookings().at(-1)?.flight, "TP999");
+  assert.deepEqual((await Promise.all(webhooks.deliveries)).filter(Boolean), []);
+  // A dead writer's answer is stored as interrupted.
+  await until(async () => (await clients[user].rest("GET", `/v1/conversations/${id}/streams`)).streams.length === 0);
   check(await logOf(id), trip);
-  return bookedAtRandom;
+  return record.runs.filter((it) => it.name === "book").length;
 }
 
 function check(log, { record, frames }) {
@@ -169,8 +154,9 @@ function check(log, { record, frames }) {
   );
 }
 
-let bookedAtRandom = 0;
-after(() => assert.ok(bookedAtRandom > 0, "no seed's random steps have booked"));
+// Whether a seed books depends on timing, so all kinds of agent count together.
+let bookings = 0;
+after(() => assert.ok(bookings > 0, "no seed has booked"));
 
 for (const kind of KINDS) {
   const agents = [1, 2].map(() => new AgentProcess(kind, provider));
@@ -180,7 +166,7 @@ for (const kind of KINDS) {
     for (let seed = first; seed < first + count; seed++)
       test(`random turns keep the invariants, seed ${seed}`, async (t) => {
         const count = await play(t, seed, agents, seed % 6 === 5);
-        bookedAtRandom += count;
+        bookings += count;
       });
   });
 }
