@@ -67,7 +67,7 @@ async fn certify(
     let not_now = |reason: &str| JoinRefusal::NotNow(reason.to_owned());
     let map = shared.map.borrow().clone().ok_or_else(|| not_now("the cluster is not initialised"))?;
     let from = from.or_else(|| connected_holder(shared, &map, request));
-    let admitted = admit(&map, from, request, clock::unix_ms()).map_err(|refused| match refused {
+    let admitted = admit(&map, shared.node, from, request, clock::unix_ms()).map_err(|refused| match refused {
         // Without a Raft leader this node's map may be stale, so the refusal is not final.
         JoinRefusal::Never(reason) if !shared.raft.is_led() => JoinRefusal::NotNow(reason),
         refused => refused,
@@ -97,10 +97,16 @@ async fn certify(
 
 fn admit<'a>(
     map: &ShardMap,
+    this_node: NodeId,
     from: Option<Holder>,
     request: &'a CertificateRequest,
     now_ms: i64,
 ) -> Result<Admitted<'a>, JoinRefusal> {
+    // A new node replays the Raft log from its start. A map from before its join may list only nodes that are gone, so
+    // the applicant would never connect. It may also accept a token that was revoked since.
+    if map.node(this_node).is_none() {
+        return Err(JoinRefusal::NotNow(format!("node-{this_node} does not have the current shard map")));
+    }
     if map.level() < TOPOLOGY {
         return Err(JoinRefusal::NotNow(format!(
             "the cluster is at level {}, and joining needs level {TOPOLOGY}",

@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use tertulia_shard_map::{Change, JoinToken, RouterId, Weight, WorkerId, apply};
 
 use tertulia_wire::cluster::join::JoinSecret;
@@ -29,13 +31,20 @@ fn node(secret: JoinSecret, id: Option<u32>) -> Applicant {
     Applicant::Node(NodeApplicant { secret, id, address, home_store: None, weight: Weight::ONE })
 }
 
+fn request(applicant: &Applicant, token: Option<u8>) -> CertificateRequest {
+    CertificateRequest {
+        applicant: applicant.clone(),
+        public_key: vec![4; PUBLIC_KEY_BYTES].into(),
+        token: token.map(|id| JoinSecret([id; 32])),
+        is_renewal: false,
+        has_issuer: false,
+    }
+}
+
 /// Describes the admission as the process's name and token, or `-` if it is refused.
 fn outcome(applicant: &Applicant, from: Option<Holder>, token: Option<u8>) -> String {
-    let (public_key, token) = (vec![4; PUBLIC_KEY_BYTES].into(), token.map(|id| JoinSecret([id; 32])));
     let by = |token: Option<JoinTokenId>| token.map_or_else(String::new, |id| format!(" by {id}"));
-    let request =
-        CertificateRequest { applicant: applicant.clone(), public_key, token, is_renewal: false, has_issuer: false };
-    match admit(&map(), from, &request, NOW_MS) {
+    match admit(&map(), NodeId::new(1), from, &request(applicant, token), NOW_MS) {
         Ok(Admitted::Process(PeerName::Node(id), token)) => format!("node-{id}{}", by(token)),
         Ok(Admitted::Process(_, token)) => format!("yes{}", by(token)),
         Ok(Admitted::NewNode(_, token)) => format!("new{}", by(token)),
@@ -82,4 +91,12 @@ fn a_nodes_id_requires_its_secret_and_a_configured_routers_id_is_refused() {
         assert_eq!(outcome(&node(JoinSecret([8; 32]), Some(id)), Some(Holder::Role(ProcessRole::Node)), Some(1)), "-");
     }
     assert_eq!(outcome(&Applicant::Router(RouterId::new(1)), None, Some(2)), "-");
+}
+
+#[test]
+fn a_node_admits_nobody_until_it_has_replayed_its_own_join() {
+    let request = request(&Applicant::Router(RouterId::new(ID)), Some(2));
+    let asked_of = |node| admit(&map(), NodeId::new(node), None, &request, NOW_MS);
+    assert_matches!(asked_of(4), Ok(Admitted::Process(..)));
+    assert_matches!(asked_of(5), Err(JoinRefusal::NotNow(_)));
 }
