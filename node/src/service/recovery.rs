@@ -13,7 +13,7 @@ impl Shared {
     /// Computes the shard map for the surviving nodes. It checks this node's map against all stores, because the lost
     /// nodes may have made changes that never reached this node.
     pub(super) async fn plan_recovery(&self, survivors: &BTreeSet<NodeId>) -> Result<ShardMap, Refusal> {
-        let map = self.map_without_majority(|node| survivors.contains(&node))?;
+        let map = self.map_without_majority(|node| survivors.contains(&node)).await?;
         let (mut evidence, mut copies) = (StoresEvidence::default(), Vec::new());
         for (id, _) in map.stores() {
             let reading = async {
@@ -57,18 +57,20 @@ impl Shared {
         if own.version() >= state.map.version() {
             return Ok(());
         }
-        self.map_without_majority(|node| state.map.node(node).is_some())?;
+        self.map_without_majority(|node| state.map.node(node).is_some()).await?;
         tracing::warn!(nodes = ?Vec::from_iter(state.map.nodes().map(|(id, _)| id.get())), "continuing without the lost nodes");
         Ok(self.raft.recover(state).await?)
     }
 
     /// Returns this node's shard map, or refuses if Raft still has a working leader and so needs no recovery. A node
     /// without a Raft vote keeps reporting a dead leader, so it refuses only if that leader is among the survivors.
-    fn map_without_majority(&self, survives: impl Fn(NodeId) -> bool) -> Result<Arc<ShardMap>, Refusal> {
-        match self.raft.status().leader.filter(|leader| self.raft.is_led() && (survives(*leader) || self.raft.votes()))
+    async fn map_without_majority(&self, survives: impl Fn(NodeId) -> bool) -> Result<Arc<ShardMap>, Refusal> {
+        if let Some(leader) = self.raft.status().leader
+            && (survives(leader) || self.raft.votes())
+            && self.raft.is_still_led().await
         {
-            Some(leader) => Err(Refusal::Invalid(format!("node-{leader} has a majority behind it"))),
-            None => self.map.borrow().clone().ok_or(Refusal::NotInitialised),
+            return Err(Refusal::Invalid(format!("node-{leader} has a majority behind it")));
         }
+        self.map.borrow().clone().ok_or(Refusal::NotInitialised)
     }
 }

@@ -180,6 +180,17 @@ async fn a_leader_that_is_cut_off_commits_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_that_has_just_lost_its_majority_is_not_still_led() {
+    let cluster = Cluster::initialised().await;
+    let leader = cluster.leader(None).await;
+    let raft = &cluster.members[&leader].raft;
+    eventually("a heartbeat to be acknowledged", async || raft.is_still_led().await.then_some(())).await;
+    cluster.cut_off.send_replace(vec![leader]);
+    assert!(!raft.is_still_led().await);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_only_voter_stays_led_while_nothing_is_written() {
     let cluster = Cluster::initialised().await;
     let leader = cluster.leader(None).await;

@@ -48,7 +48,7 @@ use std::{
 };
 
 use anyhow::Context;
-use openraft::{Instant as _, SnapshotPolicy, rt::WatchReceiver};
+use openraft::{Instant as _, SnapshotPolicy, rt::WatchReceiver, type_config::TypeConfigExt};
 use tertulia_runtime::{
     rpc::CallOptions,
     tasks::{Supervisor, TaskSpec},
@@ -81,6 +81,7 @@ const SNAPSHOT_TIMEOUT_MS: u64 = 5000;
 /// After this many election timeouts without a leader, a node assumes that it cannot reach a majority. Up to two of
 /// them pass before an election begins.
 const LEADERLESS_ELECTIONS: u32 = 6;
+const LED_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long [`Raft::shutdown`] waits for openraft's tasks to let go of the disk.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(2);
@@ -200,8 +201,25 @@ impl Raft {
     /// Whether there is a leader with a majority behind it, as far as this node knows. It stays true during a normal
     /// election.
     pub fn is_led(&self) -> bool {
+        self.led_at().is_some_and(|at| at.elapsed() < self.inner.leaderless_max)
+    }
+
+    /// Like [`Raft::is_led`], but only a heartbeat after this call counts. If the majority has just died, this waits
+    /// until `is_led` turns false.
+    pub async fn is_still_led(&self) -> bool {
+        let called_at = Some(Types::now());
+        while self.is_led() {
+            if self.led_at() >= called_at {
+                return true;
+            }
+            sleep(LED_POLL_INTERVAL).await;
+        }
+        false
+    }
+
+    fn led_at(&self) -> status::LedAt {
         let latest = status::led_at(&self.inner.raft.metrics().borrow_watched());
-        latest.max(*self.inner.led.borrow()).is_some_and(|at| at.elapsed() < self.inner.leaderless_max)
+        latest.max(*self.inner.led.borrow())
     }
 
     /// Sends a heartbeat to the other voters in the background, with `within` as its timeout.
