@@ -89,6 +89,8 @@ impl Fleet {
     pub async fn found(&self) {
         self.join(1, "tertulia-server", "");
         self.ctl_with(&["init", "--dsn", &self.dsn(1), "--password-secret", STORE_ROLE]).await;
+        // The router can be ready before the node has set up the store.
+        self.wait_ready(1, NODE_ADMIN_PORT).await;
         self.wait_ready(1, ROUTER_ADMIN_PORT).await;
     }
 
