@@ -2,8 +2,12 @@
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import fs from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { queryObjects } from "node:v8";
 
 import { memoryFiles } from "../src/files/index.js";
 import { ANA } from "./support/events.mjs";
@@ -41,4 +45,20 @@ test("a blob URL never has a type that runs scripts", async () => {
     await store.remove("a");
   }
   assert.deepEqual(types, ["image/png", "application/octet-stream", "application/octet-stream"]);
+});
+
+test("the file store for Node keeps a download's content if garbage is collected while the disk is busy", async (t) => {
+  const { online, receive } = await restStage(t);
+  const client = await online();
+  const message = await receive(client, "buenas");
+  const mkdir = t.mock.method(fs, "mkdir", async () => {
+    await sleep(10);
+    // This runs a full garbage collection. Finalizers run in a later task.
+    queryObjects(Response);
+    await sleep(10);
+  });
+  syncBuiltinESMExports();
+  t.after(() => (mkdir.mock.restore(), syncBuiltinESMExports()));
+  assert.equal(read(await client.files.uri(message, 0)), "buenas");
+  assert.equal(mkdir.mock.callCount(), 1);
 });

@@ -43,9 +43,10 @@ export function nodeFiles(directory) {
       }).finally(() => request.destroy());
     },
     async download(name, { url, signal, progress }) {
-      const { status, body } = await fetch(url, { signal });
-      await (status === 200 ? write(name, counted(body, progress)) : body?.cancel());
-      return status;
+      // Keep `response` in use until its body is read. If it is garbage-collected, Node empties the body silently.
+      const response = await fetch(url, { signal });
+      await (response.status === 200 ? write(name, counted(response.body, progress)) : response.body?.cancel());
+      return response.status;
     },
   };
 }
