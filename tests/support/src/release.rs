@@ -22,6 +22,7 @@ impl Release {
     pub const V0_3_0: Self = Self { version: "0.3.0", level: 11 };
     pub const V0_4_0: Self = Self { version: "0.4.0", level: 17 };
     pub const V0_5_0: Self = Self { version: "0.5.0", level: 18 };
+    pub const V0_6_0: Self = Self { version: "0.6.0", level: 19 };
 
     /// One of its files in the repository.
     pub fn file(self, name: &str) -> PathBuf {
