@@ -33,7 +33,6 @@ jobs:
         with: {init-shell: none, generate-run-shell: false}
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: scripts/lint
-      - run: scripts/check-compatibility typescript
 
   # As in the release's build, which has no micromamba and so gets llvm-profdata from rustup. A fault must show before the tag.
   pgo-tools:
@@ -60,7 +59,7 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        # Earlier releases are built from the history.
+        # The last release's programs and manual come from the history.
         with: {persist-credentials: false, fetch-depth: 0}
       - run: git config --system safe.directory "$PWD"
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
@@ -70,13 +69,13 @@ jobs:
       # The compiled dependencies. This action empties the rest of target/ before it saves, so it must come first: saving is in reverse order.
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
         with: {key: "${{ inputs.all }}-${{ matrix.part }}", cache-on-failure: true}
-      # The programs of earlier releases, which never change.
+      # The last release's programs, which never change.
       - uses: actions/cache@cdf6c1fa76f9f475f3d7449005a359c84ca0f306 # v5.0.3
         with:
           path: target/releases
           key: releases-${{ inputs.all }}-${{ matrix.part }}-${{ hashFiles('tests/releases/*/commit') }}
       - if: ${{ !inputs.all }}
-        run: scripts/test --upgrade
+        run: scripts/test --upgrade && scripts/check-compatibility --short
       - if: inputs.all
         run: scripts/test --all --partition hash:${{ matrix.part }}/4
       - if: failure()

@@ -1,6 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # scripts/test sets `packages` and `options`
 # What scripts/test needs around its runner. Source this file; do not run it.
 
+TEST_LOG=${TEST_LOG:-$TARGET/test.log}
+# A test may run scripts/test itself.
+export -n TEST_LOG
+
 # list_tests ARGUMENT…: prints the tests that these arguments of nextest select, each as "BINARY NAME".
 list_tests() {
     cargo nextest list --locked "${packages[@]}" --cargo-quiet --message-format oneline "$@" | grep . ||
@@ -12,7 +16,7 @@ run_tests() {
     # Flush the build output to disk now, so that it does not disturb tests that measure latency.
     sync
     TMPDIR=${TMPDIR:-$(test_folder)} cargo nextest run --locked "${packages[@]}" --no-fail-fast "${options[@]}" "$@" 2>&1 |
-        tee --ignore-interrupts "$TARGET/test.log"
+        tee --ignore-interrupts "$TEST_LOG"
 }
 
 list_skipped() {

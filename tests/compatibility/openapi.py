@@ -1,13 +1,7 @@
-"""Prints the changes of an OpenAPI document that break programs or generated clients, or give API keys new powers.
+"""Finds the changes of an OpenAPI document that break programs or generated clients, or give API keys new powers."""
 
-openapi.py RELEASED.json CURRENT.json
-"""
-
-import json
 import math
-import sys
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 Json = dict[str, Any]
@@ -194,9 +188,3 @@ def breaks(old: Json, new: Json) -> Iterator[str]:
             continue
         for use in [it for it in used if f"#/components/schemas/{name}" in used[it]] or list(used):
             yield from schema_breaks(schema, new["components"]["schemas"][name], use, name)
-
-
-if __name__ == "__main__":
-    released, current = (json.loads(Path(name).read_text()) for name in sys.argv[1:])
-    for line in sorted(set(breaks(released, current))):
-        print(line)

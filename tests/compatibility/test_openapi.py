@@ -6,7 +6,7 @@ from pathlib import Path
 
 from openapi import breaks
 
-RELEASED = (Path(__file__).parents[1] / "releases/0.3.0/openapi.json").read_text()
+RELEASED = (Path(__file__).parents[1] / "releases/0.6.0/openapi.json").read_text()
 SCHEMAS = "components schemas"
 LIST = "paths /v1/conversations get"
 AUDIT = "paths /v1/app/audit get"

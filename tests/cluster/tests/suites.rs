@@ -43,7 +43,7 @@ fn the_headline_figures_in_the_docs_match_the_recorded_ones() {
 
 #[test]
 fn the_rest_api_is_compatible_with_the_last_release() {
-    run_in(".", "scripts/check-compatibility openapi");
+    run_in(".", "scripts/check-compatibility --openapi");
 }
 
 mod long {
