@@ -214,9 +214,6 @@ install_cargo_deny() { cargo_tool cargo-deny 0.19.0; }
 # For the manual.
 install_mdbook() { cargo_tool mdbook 0.5.2; }
 
-# For scripts/check-compatibility. It must read the rustdoc JSON of the installed Rust.
-install_semver_checks() { cargo_tool cargo-semver-checks 0.51.0; }
-
 # For scripts/test: puts the test runner on the PATH, unless the user has one.
 use_nextest() {
     if cargo nextest --version >/dev/null 2>&1; then return; fi
@@ -250,6 +247,9 @@ conda_tools() {
     command -v micromamba >/dev/null || die "this needs micromamba, to install ${*:2}"
     made_of "$ROOT/target/$1" "${*:2}" micromamba create --quiet --yes --prefix "$ROOT/target/$1" -c conda-forge "${@:2}"
 }
+
+# Installs the newest Postgres that conda-forge has into target/conda-postgres. Raise the number for a new major version.
+install_newest_postgres() { conda_tools conda-postgres 'postgresql>=18'; }
 
 # install_llvm_tools NAME: installs the tools of the compiler's version of LLVM, or of the newest before it, into target/NAME.
 install_llvm_tools() { conda_tools "$1" "llvm-tools<=$(rustc -vV | sed -n 's/^LLVM version: //p')"; }

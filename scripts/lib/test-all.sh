@@ -4,8 +4,9 @@
 # The checks that run outside nextest. Each is recorded as "check NAME".
 declare -A CHECKS=(
     [doc_tests]='cargo test --locked --quiet --workspace --doc'
-    [compatibility]=scripts/check-compatibility
+    [compatibility]='scripts/check-compatibility --changed'
     [macos]=scripts/check-macos
+    [postgres]=scripts/check-postgres
 )
 
 # The exit code of `record` after a signal.

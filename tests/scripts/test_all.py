@@ -32,7 +32,7 @@ fn run(name: &str) {
 """
 CHECK = '#!/bin/sh\necho {0} >>"$ORDERS/ran"\n! grep -qs fail "$ORDERS/{0}"\n'
 TESTS = ["first", "second", "third"]
-CHECKS = ["compatibility", "macos"]
+CHECKS = ["compatibility", "macos", "postgres"]
 
 
 class FullSuite(unittest.TestCase):
@@ -106,7 +106,7 @@ class FullSuite(unittest.TestCase):
     def test_an_interrupted_run_resumes_and_its_killed_tests_do_not_count_as_failed(self):
         run = self.start_until_second_hangs()
         os.killpg(run.pid, signal.SIGINT)
-        self.expect(run, ran=["first", "second"], succeeds=False, verdict="^not green yet .* 0 failed.* 5 not run")
+        self.expect(run, ran=["first", "second"], succeeds=False, verdict="^not green yet .* 0 failed.* 6 not run")
 
         for ending in [signal.SIGTERM, signal.SIGKILL]:
             run = self.start_until_second_hangs()
@@ -115,7 +115,7 @@ class FullSuite(unittest.TestCase):
             run.communicate()
             self.assertEqual(self.ran(), ["second"])
 
-        green = f"^green: everything has passed on commit {self.command('git', 'rev-parse', '--short', 'HEAD')}: 6 "
+        green = f"^green: everything has passed on commit {self.command('git', 'rev-parse', '--short', 'HEAD')}: 7 "
         self.expect(self.start(), ran=["second", "third", *CHECKS], succeeds=True, verdict=green)
         self.expect(self.start(), ran=[], succeeds=True, verdict=green)
 
@@ -134,8 +134,8 @@ class FullSuite(unittest.TestCase):
 
     def test_a_test_that_fails_and_then_passes_is_flaky_and_never_green(self):
         run = self.start(second="fail", macos="fail")
-        self.expect(run, ran=TESTS + CHECKS, succeeds=False, verdict="^not green on .* 4 passed, 2 failed, 0 flaky")
-        flaky = "^not green on .* 4 passed, 0 failed, 2 flaky"
+        self.expect(run, ran=TESTS + CHECKS, succeeds=False, verdict="^not green on .* 5 passed, 2 failed, 0 flaky")
+        flaky = "^not green on .* 5 passed, 0 failed, 2 flaky"
         output = self.expect(self.start(), ran=["second", "macos"], succeeds=False, verdict=flaky)
         self.assertRegex(output, "flaky .*: sample second")
         self.expect(self.start(), ran=[], succeeds=False, verdict=flaky)
