@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What tests need besides the build. Sourced by scripts/test; do not run it.
+# What tests need besides the build. Source this file; do not run it.
 #
 # A test that lacks something fails. This table lets scripts/test install only what the chosen tests use, and list those that
 # cannot run here.
@@ -14,7 +14,7 @@ NEEDS=(
     'program git' '::docs | operations::packages::| suites::.*(last_release|record)'
     'pkill' ' suites::long::the_full_suites_record'
     'relays' '::docs lan::'
-    'program zstd' ' releases::| encryption::lives::.*0_4_0'
+    'program zstd' ' releases::'
     'program tmux' ' (clients::(terminal|five_clients)|encryption::terminal)::'
     'program haproxy' ' edge::(balancer|polling)::| operations::packages::nginx'
     'program nginx' ' operations::packages::nginx'
@@ -59,14 +59,7 @@ NEEDS=(
     'faults network' ' faults::chaos::|::harness .*datagrams'
     'faults hosts' ' operations::joining::'
     'patroni' ' faults::failover::'
-    'release --python 0.1.0' ' releases::(old_clients|upgrade)::v0_1_0::| web::.*v0_1_0'
-    'release --python 0.2.0' ' releases::(old_clients|upgrade|search)::v0_2_0::'
-    'release --python 0.3.0' ' releases::old_clients::v0_3_0::its_(wheel|clients_and)'
-    'release 0.3.0' ' releases::(old_clients|upgrade|search)::v0_3_0::'
-    'release --python 0.4.0' ' releases::old_clients::v0_4_0::its_(wheel|clients_and)| encryption::lives::.*0_4_0'
-    'release 0.4.0' ' releases::(old_clients|upgrade)::v0_4_0::'
-    'release --python 0.5.0' ' releases::old_clients::v0_5_0::its_(wheel|clients_and)'
-    'release 0.5.0' ' releases::(old_clients|upgrade|counts)::v0_5_0::'
+    'release' ' releases::(old_clients::.*terminal|upgrade::)| web::console::.*last_release'
 )
 
 # The everyday suite's needs that do not depend on our build. They are installed during the build, before the tests can
@@ -91,7 +84,7 @@ need_compose() { install_compose_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
 # The Debian package recommends these, and apt has no network in the sandbox.
 need_setup_tools() { want certbot certbot && want openssl openssl && want_backups && install_wanted; }
-need_conda_postgres() { conda_tools conda-postgres postgresql; }
+need_conda_postgres() { install_newest_postgres; }
 # Otherwise these tests would run the pages as they were before a change.
 need_current_bundle() { "$ROOT/scripts/bundle-web" --check; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
@@ -185,7 +178,7 @@ need_baseline() {
 
 need_release() {
     want git git && want zstd zstd && install_wanted
-    "$ROOT/tests/releases/programs" --build "$@"
+    "$ROOT/tests/releases/programs" --build "$(last_release)"
 }
 
 # The reason why a test cannot run, by its name.

@@ -12,7 +12,7 @@ use tertulia_wire::client::{Badge, Reply};
 use tokio::time::sleep;
 use uuid::Uuid;
 
-use self::stage::{Account, App, Client, Stage, Work};
+use self::stage::{Account, App, Stage, Work};
 use crate::fixtures::commands::command;
 
 const ATTEMPTS: usize = 3;
@@ -36,7 +36,7 @@ async fn cost(stage: &Stage, periodic: &BTreeSet<i64>, app: &mut App, [before, a
 
 /// A foreground and a first start with 200 conversations. Further nodes may each add a statement for profiles and one for presence.
 async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSet<i64> {
-    let mut app = App::typescript(&stage.cluster, Client::Current, &account.login);
+    let mut app = App::typescript(&stage.cluster, &account.login);
     app.act("first-start");
     let periodic = stage.periodic_statements().await;
     let (work, answer) = cost(stage, &periodic, &mut app, ["background", "first-start"]).await;
@@ -46,13 +46,6 @@ async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSe
     let (work, _) = cost(stage, &periodic, &mut app, ["background", "foreground"]).await;
     println!("a foreground on {nodes} nodes: {} statements", work.statements);
     assert!(work.statements <= 4 + 2 * nodes, "{work:#?}");
-
-    let mut released = App::typescript(&stage.cluster, Client::Released, &account.login);
-    released.act("first-start");
-    stage.wait_for_background_work().await;
-    let (work, _) = cost(stage, &periodic, &mut released, ["background", "foreground"]).await;
-    println!("0.5.0's foreground on {nodes} nodes: {} statements", work.statements);
-    assert!(work.statements <= 8 + 4 * nodes, "{work:#?}");
     periodic
 }
 
@@ -63,7 +56,7 @@ async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversatio
         [stage.account("few", 20).await, stage.account("some", 200).await, stage.account("many", 2000).await];
     let periodic = check_openings(&stage, &accounts[1], 1).await;
     for account in &accounts {
-        let mut app = App::typescript(&stage.cluster, Client::Current, &account.login);
+        let mut app = App::typescript(&stage.cluster, &account.login);
         let first_bytes = app.act("first-start")["firstBytes"].as_u64().unwrap();
         stage.wait_for_background_work().await;
         let (work, answer) = cost(&stage, &periodic, &mut app, ["background", "foreground"]).await;
@@ -74,7 +67,7 @@ async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversatio
         );
         assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 6, "{work:#?}");
     }
-    let slow = App::typescript(&stage.cluster, Client::Current, &accounts[1].login).act("first-start slowly");
+    let slow = App::typescript(&stage.cluster, &accounts[1].login).act("first-start slowly");
     assert!(slow["firstBytes"].as_u64().is_some_and(|bytes| bytes <= 25 * KB), "{}", slow["firstBytes"]);
     assert_eq!([&slow["rows"], &slow["badge"], &slow["connections"]], [200, 20, 1], "at 64 kbit/s");
     stage.cluster.assert_no_errors();
@@ -175,7 +168,6 @@ async fn the_first_notification_costs_no_statement_for_each_unread_conversation(
 #[tokio::test]
 async fn a_cached_badge_count_reflects_deletions_timers_reads_and_mutes() {
     let cluster = Cluster::builder().nodes(2).routers(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(1, "bea").await);
     let mut sent = Vec::new();
     for temp_id in ["1", "2", "3"] {
@@ -215,7 +207,6 @@ async fn a_cached_badge_count_reflects_deletions_timers_reads_and_mutes() {
 async fn a_badge_request_waits_for_a_paused_node_and_returns_the_exact_count() {
     let builder = Cluster::builder().routers(1).set("node.node_timeout_ms", 8_000).set("router.hold_ms", 10_000);
     let cluster = builder.start().await;
-    cluster.wait_for_level().await;
     let mut seller = cluster.connect(1, "seller").await;
     for buyer in 0..12 {
         let mut buyer = cluster.connect(1, &format!("buyer-{buyer}")).await;
@@ -251,7 +242,7 @@ fn shape(command: &Value) -> String {
 }
 
 /// The commands of each action of a day.
-async fn record(stage: &Stage, account: &Account, client: Client, mut app: App) -> Vec<(&'static str, Vec<String>)> {
+async fn record(stage: &Stage, account: &Account, mut app: App) -> Vec<(&'static str, Vec<String>)> {
     let (peers, mut recorded, mut texts) = (&account.peers, Vec::new(), 0);
     let mut note = |action, answer: Value| {
         let mut commands: Vec<String> = answer["sent"].as_array().unwrap().iter().map(shape).collect();
@@ -262,10 +253,7 @@ async fn record(stage: &Stage, account: &Account, client: Client, mut app: App) 
         texts += 1;
         stage.cluster.connect(1, &peer.name).await.send(account.login.user, &format!("t{texts}"), "news").await;
     };
-    // A busy server leaves out previews, and 0.5.0's client then reads each with `history`.
-    let mut first_start = app.act("first-start");
-    first_start["sent"].as_array_mut().unwrap().retain(|it| it["type"] != "history" || client == Client::Current);
-    note("a first start", first_start);
+    note("a first start", app.act("first-start"));
     note("the background", app.act("background"));
     note("the foreground", app.act("foreground"));
     note("opening a chat", app.act_with("open", peers[18].user));
@@ -284,21 +272,18 @@ async fn record(stage: &Stage, account: &Account, client: Client, mut app: App) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_benchmarks_simulated_apps_send_the_same_commands_as_the_typescript_clients() {
+async fn the_benchmarks_simulated_apps_send_the_same_commands_as_the_typescript_client() {
     let stage = Stage::start(Cluster::builder().nodes(1)).await;
-    for client in [Client::Current, Client::Released] {
-        // A busy server leaves out previews, which changes the commands that follow. So one of a few attempts must agree.
-        for attempt in 1..=ATTEMPTS {
-            let real = stage.account(&format!("real-{client:?}-{attempt}"), 200).await;
-            let simulated = stage.account(&format!("simulated-{client:?}-{attempt}"), 200).await;
-            let real = record(&stage, &real, client, App::typescript(&stage.cluster, client, &real.login)).await;
-            let simulated =
-                record(&stage, &simulated, client, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
-            let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
-            if differing.is_empty() {
-                break;
-            }
-            assert!(attempt < ATTEMPTS, "{client:?}, the real client first: {differing:#?}");
+    // A busy server leaves out previews, which changes the commands that follow. So one of a few attempts must agree.
+    for attempt in 1..=ATTEMPTS {
+        let real = stage.account(&format!("real-{attempt}"), 200).await;
+        let simulated = stage.account(&format!("simulated-{attempt}"), 200).await;
+        let real = record(&stage, &real, App::typescript(&stage.cluster, &real.login)).await;
+        let simulated = record(&stage, &simulated, App::of_benchmark(&stage.cluster, &simulated.login)).await;
+        let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
+        if differing.is_empty() {
+            break;
         }
+        assert!(attempt < ATTEMPTS, "the real client first: {differing:#?}");
     }
 }

@@ -164,13 +164,3 @@ fn unknown_scripts_subcommands_and_flags_are_found() {
         `scripts/down [--forget]`\n";
     assert_eq!(lines_of(&Manuals::default().faults(&Page::parse("a.md", text))), [4, 5, 6, 7, 8, 9, 12]);
 }
-
-#[test]
-fn the_old_benchmark_script_names_still_work() {
-    let mut manuals = Manuals::default();
-    for kind in ["client", "growth", "import", "limits", "peers", "retention", "sqlite", "store"] {
-        let help = manuals.help(&[&format!("scripts/bench-{kind}")]);
-        assert!(help.contains(&format!("  scripts/bench {kind}")), "{help}");
-        assert_eq!(help, manuals.help(&["scripts/bench", kind]));
-    }
-}

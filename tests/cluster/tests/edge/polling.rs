@@ -133,7 +133,7 @@ async fn a_browser_lets_the_pages_of_listed_origins_use_rest_sockets_and_polling
     let page = browser.page(&format!("{api}/health/live")).await;
     let (user, token) = (json!(login.user), &login.token);
     let opening = format!(
-        r#"import("/tertulia-client/index.js").then(async ({{ Client }}) => {{
+        r#"import("/elements/tertulia-client/index.js").then(async ({{ Client }}) => {{
             const Blocked = class extends WebSocket {{ constructor(url) {{ super(url, "blocked") }} }};
             const options = {{ url: "{api}", userId: {user}, token: () => "{token}", platform: "web", version: "1" }};
             window.client = await Client.open({{ ...options, WebSocket: Blocked }});

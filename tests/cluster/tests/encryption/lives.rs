@@ -3,7 +3,7 @@
 
 use std::{ops::RangeInclusive, process::Stdio};
 
-use tertulia_test_support::{Cluster, Release, bindings::python_with_the_package};
+use tertulia_test_support::{Cluster, bindings::python_with_the_package};
 use tokio::{
     io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
     process::Command,
@@ -25,14 +25,12 @@ async fn restore(cluster: &Cluster, put_stores_back: impl Future<Output = ()>) {
     for server in servers {
         cluster.wait_ready(server).await;
     }
-    cluster.wait_for_level().await;
 }
 
 /// `READING_SEEDS` chooses others, as in `7 9`.
 async fn run_reading_seeds(seeds: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
     let cluster = builder.set("limits.enabled", false).set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let mut node = Command::new("node");
     node.arg(READING_TEST).args(std::env::var("READING_SEEDS").as_deref().unwrap_or(seeds).split(' '));
     node.env("TERTULIA_URL", cluster.router_url(1)).env("TERTULIA_API_KEY", API_KEY).env("TMPDIR", cluster.folder());
@@ -56,15 +54,11 @@ async fn run_seeds(runs: &[(&str, RangeInclusive<u32>)]) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
     let cluster = builder.set("limits.enabled", false).start().await;
     let python = python_with_the_package(cluster.folder());
-    cluster.wait_for_level().await;
     // All at once: a life mostly waits.
     let lives = runs.iter().map(|(mode, seeds)| {
         let mut node = Command::new("node");
         node.arg(TEST).arg(mode).args([seeds.start(), seeds.end()].map(u32::to_string)).kill_on_drop(true);
         node.env("TERTULIA_URL", cluster.router_url(1)).env("TERTULIA_PYTHON", &python).env("TMPDIR", cluster.folder());
-        if *mode == "mixed" {
-            node.env("TERTULIA_RELEASED_PYTHON", Release::V0_4_0.python());
-        }
         node.spawn().expect("node starts")
     });
     for mut life in lives.collect::<Vec<_>>() {
@@ -81,11 +75,6 @@ async fn encryption_invariants_hold_for_a_few_random_seeds() {
 #[tokio::test]
 async fn sent_messages_can_be_decrypted_in_random_scenarios() {
     run_seeds(&[("honest", 3..=22), ("honest", 23..=41), ("honest", 42..=60)]).await;
-}
-
-#[tokio::test]
-async fn clients_of_0_4_0_keep_their_guarantees_when_mixed_with_current_clients() {
-    run_seeds(&[("mixed", 1..=10), ("mixed", 11..=20)]).await;
 }
 
 #[tokio::test]

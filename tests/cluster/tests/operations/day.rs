@@ -10,7 +10,6 @@ use tokio::task::block_in_place;
 async fn the_day_benchmark_sends_its_command_mix_and_fails_if_a_notification_is_missing() {
     let fcm = FakeFcm::start().await;
     let cluster = Cluster::builder().nodes(1).routers(1).workers(1).notifying_by(&fcm).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     cluster.write_pid_files();
     let [report, notifications] = ["day.json", "notifications"].map(|name| cluster.folder().join(name));
     fs::write(&notifications, "").unwrap();
@@ -22,9 +21,9 @@ async fn the_day_benchmark_sends_its_command_mix_and_fails_if_a_notification_is_
     };
     assert!(block_in_place(|| day("fill").status()).unwrap().success());
     // Nothing writes the file of notifications, so each one is missing.
-    for (client, notified, missing) in [("current", "0", 0), ("0.5.0", "0", 0), ("current", "5", 20)] {
+    for (notified, missing) in [("0", 0), ("5", 20)] {
         let mut run = day("run");
-        run.args(["--client", client, "--notified", notified, "--rate", "20", "--warm-up", "0", "--seconds", "2"]);
+        run.args(["--notified", notified, "--rate", "20", "--warm-up", "0", "--seconds", "2"]);
         run.args((missing > 0).then_some("--each-action"));
         run.arg("--data").arg(cluster.folder()).arg("--json").arg(&report).arg("--notifications").arg(&notifications);
         let status = block_in_place(|| run.status()).unwrap();

@@ -1,16 +1,16 @@
-//! An earlier release's clients work with today's cluster and today's clients.
+//! The last release's clients work with today's cluster and today's clients.
 
 use std::{fs, os::unix::fs::symlink, path::Path, process::Command, time::Duration};
 
 use serde_json::json;
 use tertulia_client::SendMessage;
-use tertulia_shard_map::{ConversationId, DirectPair};
+use tertulia_shard_map::DirectPair;
 use tertulia_test_support::{
     Cluster, PortBlock, Release,
     app::{App, Start},
     eventually, eventually_within, terminal,
 };
-use tertulia_wire::client::{Event, Reply};
+use tertulia_wire::client::Event;
 
 use super::old_data::{ask, script, small_cluster, text, texts};
 use crate::{
@@ -19,99 +19,17 @@ use crate::{
         trust::{API_KEY, API_KEY_HASH, photo},
     },
     faults::losses::LOST,
-    fixtures::{
-        commands::{keep, send, set},
-        phone::Phone,
-    },
+    fixtures::phone::Phone,
 };
 
-/// The cluster has to reach the current level first.
+const RELEASE: Release = Release::V0_6_0;
 const LEARNS_WITHIN: Duration = Duration::from_secs(45);
 
-release_tests! { v0_1_0, V0_1_0:
-    its_wheel_chats_with_a_current_phone_also_encrypted,
-    its_typescript_and_terminal_clients_chat,
-    its_terminal_reads_the_caption_of_an_encrypted_file,
-    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
-}
-
-release_tests! { v0_2_0, V0_2_0:
-    its_wheel_chats_with_a_current_phone_also_encrypted,
-    its_typescript_and_terminal_clients_chat,
-    its_terminal_reads_the_caption_of_an_encrypted_file,
-    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
-    its_node_backend_package_signs_sends_and_verifies_webhooks,
-}
-
-release_tests! { v0_3_0, V0_3_0:
-    its_wheel_chats_with_a_current_phone_also_encrypted,
-    its_typescript_and_terminal_clients_chat,
-    its_terminal_reads_the_caption_of_an_encrypted_file,
-    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
-    its_node_backend_package_signs_sends_and_verifies_webhooks,
-}
-
-release_tests! { v0_4_0, V0_4_0:
-    its_wheel_chats_with_a_current_phone_also_encrypted,
-    its_typescript_and_terminal_clients_chat,
-    its_terminal_reads_the_caption_of_an_encrypted_file,
-    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
-    its_node_backend_package_signs_sends_and_verifies_webhooks,
-}
-
-release_tests! { v0_5_0, V0_5_0:
-    its_wheel_chats_with_a_current_phone_also_encrypted,
-    its_typescript_and_terminal_clients_chat,
-    its_terminal_reads_the_caption_of_an_encrypted_file,
-    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
-    its_node_backend_package_signs_sends_and_verifies_webhooks,
-    its_typescript_client_shows_the_same_result_of_a_poll,
-}
-
-async fn its_wheel_chats_with_a_current_phone_also_encrypted(release: Release) {
-    let cluster = small_cluster().await;
-    let python = release.python();
-    let bea = Phone::new(&cluster, "bea").await;
-    let (token, device) = (cluster.login("bea").await.token, bea.client.device_id().to_string());
-    eventually("bea's keys to be there for others", async || {
-        let devices = ask(&cluster, &token, "GET", "/v1/keys/devices", None).await;
-        devices.to_string().contains(&device).then_some(())
-    })
-    .await;
-    let (login, database) = (cluster.login("ana").await, cluster.folder().join("ana-python.db"));
-    let mut ana = App::python(&python, &cluster.ws_url(1), &login, &database).await;
-    let group = ana.call("group", json!({ "name": "we", "user_ids": [bea.user()] })).await;
-    let group: ConversationId = serde_json::from_value(group["conversation_id"].clone()).expect("an id");
-    let say = |text: &str| json!({ "conversation_id": group, "content": text });
-    ana.call("send", say("in the open")).await;
-    bea.shows(group, &["in the open"]).await;
-    ana.call("encrypt", json!({ "conversation_id": group })).await;
-    ana.call("send", say("in the dark")).await;
-    bea.shows(group, &["in the open", "in the dark"]).await;
-    // It passes over the kinds, pushes and fields that came after it.
-    cluster.wait_for_level().await;
-    let mut today = cluster.connect(1, "ana").await;
-    let thread = today.history(group).await[1].id;
-    let custom = json!({ "custom": { "a": 1 } });
-    for new in
-        [set(group, custom.clone()), keep(group, custom), send(group, json!({ "content": "x", "thread": thread }))]
-    {
-        assert!(!matches!(today.call(new).await, Reply::Error(_)));
-    }
-    bea.client.send(group, "I can read you").expect("it is kept");
-    eventually("ana to read the answer", async || {
-        let log = ana.call("log", json!({ "conversation_id": group })).await;
-        log.as_array()?.iter().any(|event| event["content"] == "I can read you").then_some(())
-    })
-    .await;
-    ana.close().await;
-    cluster.assert_no_errors();
-}
-
-async fn its_typescript_and_terminal_clients_chat(release: Release) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn its_typescript_and_terminal_clients_chat() {
     let cluster = small_cluster().await;
     let folder = cluster.folder().join("earlier-clients");
-    release.unpack_npm("tertulia-client", &folder);
+    RELEASE.unpack_npm("tertulia-client", &folder);
     let (ana, mut carla) = (cluster.login("ana").await, cluster.connect(1, "carla").await);
     let mut chat = Command::new("node");
     chat.arg(script("old_clients/chat.mjs")).arg(folder.join("package")).arg(cluster.router_url(1));
@@ -126,7 +44,7 @@ async fn its_typescript_and_terminal_clients_chat(release: Release) {
     let conversation = DirectPair::new(ana.user, carla.user()).conversation_id();
     assert_eq!(held, cluster.connect(1, "ana").await.history(conversation).await, "what the cluster has");
 
-    let mut send = Command::new(release.program("tertulia"));
+    let mut send = Command::new(RELEASE.program("tertulia"));
     send.args(["--router", &cluster.ws_url(1), "--as", "dora", "--data"]).arg(folder.join("dora"));
     send.args(["send", "--to", "carla", "from a terminal"]);
     let sent = terminal::run(send).await;
@@ -135,10 +53,10 @@ async fn its_typescript_and_terminal_clients_chat(release: Release) {
     cluster.assert_no_errors();
 }
 
-async fn its_typescript_client_shows_the_same_result_of_a_poll(release: Release) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn its_typescript_client_shows_the_same_result_of_a_poll() {
     let cluster = small_cluster().await;
-    cluster.wait_for_level().await;
-    release.unpack_npm("tertulia-client", cluster.folder());
+    RELEASE.unpack_npm("tertulia-client", cluster.folder());
     let (ana, bea) = (cluster.login("ana").await, cluster.login("bea").await);
     let group = json!({ "temp_id": "we", "name": "we", "user_ids": [ana.user] }).to_string();
     let group = ask(&cluster, &bea.token, "POST", "/v1/conversations", Some(&group)).await;
@@ -151,11 +69,12 @@ async fn its_typescript_client_shows_the_same_result_of_a_poll(release: Release)
     cluster.assert_no_errors();
 }
 
-async fn its_terminal_reads_the_caption_of_an_encrypted_file(release: Release) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn its_terminal_reads_the_caption_of_an_encrypted_file() {
     let cluster = Cluster::builder().nodes(1).with_bucket().start().await;
     let folder = cluster.folder().join("earlier");
     let olga = async |arguments: &[&str]| {
-        let mut command = Command::new(release.program("tertulia"));
+        let mut command = Command::new(RELEASE.program("tertulia"));
         command.args(["--router", &cluster.ws_url(1), "--as", "olga", "--data"]).arg(folder.join("olga"));
         command.args(arguments).args(["--json", "--timeout", "30"]);
         terminal::json(command).await
@@ -177,27 +96,22 @@ async fn its_terminal_reads_the_caption_of_an_encrypted_file(release: Release) {
     cluster.assert_no_errors();
 }
 
-async fn its_clients_and_the_current_typescript_client_drop_what_a_store_lost(release: Release) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn its_typescript_client_and_the_current_one_drop_what_a_store_lost() {
     let cluster = Cluster::builder().nodes(1).stores(1).start().await;
     let (bruno, folder) = (Phone::new(&cluster, "bruno").await, cluster.folder());
-    let python = release.python();
-    release.unpack_npm("tertulia-client", &folder.join("earlier-typescript"));
-    let names = ["earlier-python", "earlier-typescript", "typescript"];
+    RELEASE.unpack_npm("tertulia-client", &folder.join("earlier-typescript"));
+    let names = ["earlier-typescript", "typescript"];
     let mut logins = Vec::new();
     for name in names {
         let login = cluster.login(name).await;
-        // Give each mailbox a row before its first sync. Otherwise that release's client does not notice when the
-        // mailbox goes back in time.
         bruno.client.send_to(login.user, "hello").expect("it is kept");
-        let mut other_device = cluster.connect(1, name).await;
-        eventually("a row", async || (!other_device.sync(None).await.0.is_empty()).then_some(())).await;
         logins.push(login);
     }
     let (url, kept) = (cluster.router_url(1), |name: &str| folder.join(format!("{name}-kept")));
     let mut apps = [
-        App::python(&python, &cluster.ws_url(1), &logins[0], &kept(names[0])).await,
-        App::earlier_typescript(&folder.join(names[1]), &url, &logins[1], &kept(names[1])).await,
-        App::typescript(&url, &logins[2], &kept(names[2]), Start::Online).await,
+        App::earlier_typescript(&folder.join(names[0]), &url, &logins[0], &kept(names[0])).await,
+        App::typescript(&url, &logins[1], &kept(names[1]), Start::Online).await,
     ];
     let tell_all = |text| {
         for login in &logins {
@@ -227,7 +141,8 @@ async fn its_clients_and_the_current_typescript_client_drop_what_a_store_lost(re
     }
 }
 
-async fn its_node_backend_package_signs_sends_and_verifies_webhooks(release: Release) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn its_node_backend_package_signs_sends_and_verifies_webhooks() {
     const WEBHOOK_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiB0aGUgYmFjayBlbmQncyB0ZXN0cw==";
     let mut ports = PortBlock::reserve();
     let webhook_port = ports.take().to_string();
@@ -236,8 +151,7 @@ async fn its_node_backend_package_signs_sends_and_verifies_webhooks(release: Rel
         .set("webhooks.url", format!("http://127.0.0.1:{webhook_port}/"))
         .set("webhooks.secret", WEBHOOK_SECRET);
     let cluster = builder.start().await;
-    cluster.wait_for_level().await;
-    release.unpack_npm("tertulia-backend", cluster.folder());
+    RELEASE.unpack_npm("tertulia-backend", cluster.folder());
     let package = cluster.folder().join("package");
     let dependencies = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../backend/node/node_modules");
     symlink(dependencies, package.join("node_modules")).expect("a link can be made");

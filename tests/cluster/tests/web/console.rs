@@ -233,7 +233,6 @@ async fn the_console_reports_unreachable_processes_including_its_own_node() {
     page.wait_for(&says("checks", "Redis")).await;
     page.wait_for(&says("time-axis", ":")).await;
 
-    cluster.wait_for_level().await;
     cluster.terminate(Member::Node(2)).await;
     page.wait_for(&says("timeline", "handed over from node-2")).await;
     page.wait_for(&says("timeline", "node-2 stopped")).await;
@@ -260,14 +259,14 @@ async fn the_console_reports_unreachable_processes_including_its_own_node() {
 }
 
 #[tokio::test]
-async fn the_console_shows_processes_of_v0_1_0_and_outlasts_one_that_hangs() {
-    let cluster = Cluster::builder().routers(1).release(&Release::V0_1_0).start().await;
+async fn the_console_shows_processes_of_the_last_release_and_outlasts_one_that_hangs() {
+    let cluster = Cluster::builder().routers(1).release(&Release::V0_6_0).start().await;
     cluster.upgrade(NODE);
     cluster.terminate(NODE).await;
     cluster.start(NODE);
     for name in ["node-2", "router-1"] {
         let line = process(&cluster, name, |line| line["memory_bytes"].is_u64()).await;
-        assert_eq!((&line["version"], &line["level"], &line["answers"]), (&json!("0.1.0"), &json!(0), &json!(true)));
+        assert_eq!((&line["version"], &line["level"], &line["answers"]), (&json!("0.6.0"), &json!(19), &json!(true)));
     }
     cluster.pause(Member::Router(1));
     let line = process(&cluster, "router-1", |line| line["answers"] == false).await;

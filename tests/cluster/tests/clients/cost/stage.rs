@@ -11,7 +11,7 @@ use std::{
 
 use serde_json::Value;
 use tertulia_shard_map::UserId;
-use tertulia_test_support::{Builder, Cluster, Login, Member, Release, binary, client::message};
+use tertulia_test_support::{Builder, Cluster, Login, Member, binary, client::message};
 use tertulia_wire::client::{Command, Reply};
 use tokio::{task::block_in_place, time::sleep};
 
@@ -45,7 +45,6 @@ impl Stage {
     pub async fn start(builder: Builder) -> Self {
         let cluster =
             builder.routers(1).stores(1).slots(256).long_timeouts().without_pings().counting_statements().start().await;
-        cluster.wait_for_level().await;
         let sql = cluster.sql(1).await;
         sql.batch_execute("CREATE EXTENSION pg_stat_statements").await.unwrap();
         Self { cluster, sql }
@@ -115,12 +114,6 @@ impl Stage {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Client {
-    Current,
-    Released,
-}
-
 /// A process that performs the actions of `client/typescript/tests/cluster/day.mjs`.
 pub struct App {
     process: Child,
@@ -128,28 +121,15 @@ pub struct App {
 }
 
 impl App {
-    pub fn typescript(cluster: &Cluster, client: Client, login: &Login) -> Self {
+    pub fn typescript(cluster: &Cluster, login: &Login) -> Self {
         let mut node = Process::new("node");
         node.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../client/typescript/tests/cluster/day.mjs"));
-        if matches!(client, Client::Released) {
-            let folder = cluster.folder().join("released-client");
-            Release::V0_5_0.unpack_npm("tertulia-client", &folder);
-            node.env("TERTULIA_CLIENT", folder.join("package/src"));
-        }
         Self::start(node.args([&cluster.router_url(1), &login.user.to_string(), &login.token]))
     }
 
-    pub fn of_benchmark(cluster: &Cluster, client: Client, login: &Login) -> Self {
-        let client = if matches!(client, Client::Released) { "0.5.0" } else { "current" };
+    pub fn of_benchmark(cluster: &Cluster, login: &Login) -> Self {
         let router = cluster.address(Member::Router(1)).to_string();
-        Self::start(Process::new(binary("tertulia-bench-day")).args([
-            "--router",
-            &router,
-            "--client",
-            client,
-            "replay",
-            &login.token,
-        ]))
+        Self::start(Process::new(binary("tertulia-bench-day")).args(["--router", &router, "replay", &login.token]))
     }
 
     fn start(command: &mut Process) -> Self {

@@ -9,8 +9,6 @@ import { rest } from "./world.mjs";
 
 const DEVICES_MAX = 3;
 
-const isCurrent = (device) => device.kind !== "released";
-const isListed = (device) => !["signed_out", "removed"].includes(device.state);
 const hasRecovery = (user) => user.recovery && !user.recovery.isPaused;
 const hasSecret = (device) => device.key !== undefined && device.key === device.user.recovery?.key;
 
@@ -26,7 +24,7 @@ async function send(world) {
   const device = world.pick(world.working());
   if (!device) return;
   const { user } = device;
-  const canRead = (peer) => world.listed(peer).length > 0 || (hasRecovery(peer) && isCurrent(device));
+  const canRead = (peer) => world.listed(peer).length > 0 || hasRecovery(peer);
   const peers = world.users.filter((it) => it !== user && canRead(it) && !it.blocks.has(user) && !user.blocks.has(it));
   const direct = peers.length > 0 && world.random(2) ? world.direct(user, world.pick(peers)) : null;
   if (!direct && !world.group.members.has(user)) return;
@@ -36,8 +34,7 @@ async function send(world) {
   message.blockedBy = message.to.filter((it) => it.blocks.has(user));
   // The key of the session may have been sent during the block.
   message.onceBlockedBy = message.to.filter((it) => it.hasBlocked.has(user));
-  message.listsFrom = Math.max(world.expiredAt, device.since);
-  for (const member of message.to) if (isCurrent(device) && hasRecovery(member)) member.recovery.sent.add(message);
+  for (const member of message.to) if (hasRecovery(member)) member.recovery.sent.add(message);
   // The message must stay readable even if the sender signs out, breaks or closes right afterwards.
   await world.pick([signOut, breakDown, close, close, () => {}, () => {}, () => {}, () => {}])(world, device);
 }
@@ -122,7 +119,7 @@ export const STEPS = {
     async (world) => {
       const user = world.pick(world.users.filter((it) => world.working(it).length < DEVICES_MAX));
       const device = user && (await world.install(user));
-      if (user?.recovery && isCurrent(device) && world.random(2)) await restore(world, device);
+      if (user?.recovery && world.random(2)) await restore(world, device);
     },
   ],
   open: [
@@ -139,7 +136,7 @@ export const STEPS = {
     async (world) => {
       // Usually pick a user without recovery, or a device that has the old key. Otherwise the old key is lost, with the
       // messages that it opened.
-      const devices = world.working().filter(isCurrent);
+      const devices = world.working();
       const device = world.pick(devices.filter((it) => !it.user.recovery || hasSecret(it) || world.random(6) === 0));
       if (!device) return;
       const { user } = device;
@@ -159,7 +156,7 @@ export const STEPS = {
       world.tell(`${device.name} removes ${lost.name}`);
       await world.drain(device);
       // The Rust client pauses only together with a sign-out, which this world does not model.
-      const pausesBackup = isCurrent(device) && device.app.pauseBackup && world.random(4) > 0;
+      const pausesBackup = device.app.pauseBackup && world.random(4) > 0;
       if (pausesBackup) await device.app.pauseBackup();
       await device.app.remove(lost.id);
       lost.state = "removed";
@@ -183,19 +180,15 @@ export const STEPS = {
 
 /** Whether a device must have a message's key from its own queue. */
 function wasSentTo(device, message) {
-  const { from, to, at, listsFrom, onceBlockedBy } = message;
-  if (device.since > at || !to.includes(device.user) || onceBlockedBy.includes(device.user)) return false;
-  // The released client encrypts for its cached device lists. It can neither accept messages from an unlisted device,
-  // nor send as one.
-  if (!isCurrent(from) && device.since > listsFrom) return false;
-  return (isCurrent(from) && isCurrent(device)) || isListed(from);
+  const { to, at, onceBlockedBy } = message;
+  return device.since <= at && to.includes(device.user) && !onceBlockedBy.includes(device.user);
 }
 
 /** Whether a device with the user's secret must read a message. */
-function isRecovered({ user, kind }, message) {
+function isRecovered({ user }, message) {
   if (user.recovery.backedUp.has(message)) return true;
   const isRefused = message.from.state === "removed" || message.blockedBy.includes(user);
-  return kind !== "released" && user.recovery.sent.has(message) && !isRefused;
+  return user.recovery.sent.has(message) && !isRefused;
 }
 
 async function reads(world, device, isPromised) {
@@ -225,10 +218,9 @@ export async function atRest(world) {
 
   await world.passDays(1);
   for (const device of devices) await world.open(device);
-  const current = devices.filter(isCurrent);
   // A sender answers members' key requests only while its user is still a member.
-  const isAnswered = (message) => current.includes(message.from) && world.canFetch(message.from.user, message);
-  for (const device of current) {
+  const isAnswered = (message) => devices.includes(message.from) && world.canFetch(message.from.user, message);
+  for (const device of devices) {
     const isAfterBlock = (it) => it.onceBlockedBy.includes(device.user) && !it.blockedBy.includes(device.user);
     await reads(world, device, (it) => isAnswered(it) && isAfterBlock(it) && device.since < it.at);
   }
@@ -249,7 +241,6 @@ async function checkNotices(world, message, devices) {
     for (const device of own) {
       assert.ok(!(await world.shown(device, message)).text, `${device.name} got the key of ${message.text}`);
     }
-    if (!own.every(isCurrent)) continue;
     // Once another member has read the message, a request for its key shows nothing, and only a report does. Opening the
     // chat sends none here: the devices' clocks have jumped ahead, so the message seems newer than the device.
     if (!message.conversation.peer) for (const device of own) await device.app.markAsRead(message.conversation.id);

@@ -1,11 +1,10 @@
 // Random histories ("lives") of a few users with encrypting devices, on the cluster at TERTULIA_URL, whose rate limits
 // must be off.
 //
-//   node run.mjs honest|mixed|lying FIRST_SEED LAST_SEED
+//   node run.mjs honest|lying FIRST_SEED LAST_SEED
 //
-// `honest` checks that what was shown as sent can be read, and `mixed` the same beside devices of an earlier release. `lying` puts a
-// directory that lies between the devices and the cluster. Rust devices run in TERTULIA_PYTHON, and those of the release in
-// TERTULIA_RELEASED_PYTHON. A seed fixes the choices, but not the timing.
+// `honest` checks that what was shown as sent can be read. `lying` puts a directory that lies between the devices and
+// the cluster. Rust devices run in TERTULIA_PYTHON. A seed fixes the choices, but not the timing.
 
 import { after, test } from "node:test";
 
@@ -15,7 +14,7 @@ import { stopHosts } from "./rust-device.mjs";
 import { World } from "./world.mjs";
 
 const [mode, firstSeed, lastSeed] = process.argv.slice(2);
-const KINDS = ["javascript", "rust", ...(mode === "mixed" ? ["released"] : [])];
+const KINDS = ["javascript", "rust"];
 const { STEPS, begin, atRest } = mode === "lying" ? lying : honest;
 const STEP_COUNT = 45;
 

@@ -1,4 +1,4 @@
-// A device with the Rust client. All of one release run in one Python process, `rust_devices.py`, at the devices' clock.
+// A device with the Rust client. All run in one Python process, `rust_devices.py`, at the devices' clock.
 
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -15,20 +15,19 @@ import { eventually } from "./eventually.mjs";
 const folder = mkdtempSync(join(tmpdir(), "lives-"));
 process.on("exit", () => rmSync(folder, { recursive: true }));
 
-/** By the path of their Python, and how far their own clock is ahead. */
+/** By how far their own clock is ahead. */
 const hosts = new Map();
 
-function hostOf(python, aheadMs = 0) {
-  const name = `${python} ${aheadMs}`;
-  if (!hosts.has(name)) hosts.set(name, startHost(python, clock.aheadMs + aheadMs));
-  return hosts.get(name);
+function hostOf(aheadMs = 0) {
+  if (!hosts.has(aheadMs)) hosts.set(aheadMs, startHost(clock.aheadMs + aheadMs));
+  return hosts.get(aheadMs);
 }
 
-function startHost(python, aheadMs) {
+function startHost(aheadMs) {
   const faked = { LD_PRELOAD: "/usr/$LIB/faketime/libfaketimeMT.so.1", FAKETIME_DONT_FAKE_MONOTONIC: "1" };
   const env = { ...process.env, ...faked, FAKETIME: `${aheadMs < 0 ? "" : "+"}${aheadMs / 1_000}` };
   const script = fileURLToPath(new URL("rust_devices.py", import.meta.url));
-  const child = spawn(python, [script], { env, stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(process.env.TERTULIA_PYTHON, [script], { env, stdio: ["pipe", "pipe", "inherit"] });
   return { child, answers: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
 }
 
@@ -42,18 +41,16 @@ export async function stopHosts() {
 }
 
 export class RustDevice {
-  #python;
   #database = join(folder, `${randomUUID()}.db`);
   #id;
 
-  constructor(account, python) {
+  constructor(account) {
     this.account = account;
-    this.#python = python;
   }
 
   /** Calls a function of `rust_devices.py`, or else a method of the client. */
   async call(name, ...values) {
-    const { child, answers } = hostOf(this.#python, this.account.aheadMs);
+    const { child, answers } = hostOf(this.account.aheadMs);
     child.stdin.write(`${JSON.stringify([this.#database, name, values])}\n`);
     const { ok, error } = JSON.parse((await answers.next()).value);
     if (error) throw new Error(`${name}: ${error}`);

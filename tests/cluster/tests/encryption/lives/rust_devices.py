@@ -41,14 +41,13 @@ def events(database, conversation_id):
     if client.conversation(conversation_id) is None:
         return []
     client.show(conversation_id)
-    unreadable_by = getattr(client, "unreadable_by", lambda _: [])
     return [
         {
             "seq": it.seq,
             "text": it.text,
             "isMessage": it.kind.name == "MESSAGE" and it.deleted_at_ms is None,
             "isRead": it.status.name == "READ",
-            "unreadableBy": unreadable_by(it.id) if it.sender_id == client.user_id() else [],
+            "unreadableBy": client.unreadable_by(it.id) if it.sender_id == client.user_id() else [],
         }
         for it in client.messages(conversation_id, None, PAGE)
         if it.seq is not None

@@ -9,14 +9,13 @@ import { eventually } from "./eventually.mjs";
 import { JavaScriptDevice } from "./javascript-device.mjs";
 import { RustDevice, stopHosts } from "./rust-device.mjs";
 
-const { TERTULIA_URL: CLUSTER, TERTULIA_PYTHON, TERTULIA_RELEASED_PYTHON } = process.env;
+const { TERTULIA_URL: CLUSTER } = process.env;
 const NAMES = ["ana", "bea", "caro", "dani"];
 const DAY_MS = 24 * 60 * 60_000;
 
 const APPS = {
   javascript: (account) => new JavaScriptDevice(account),
-  rust: (account) => new RustDevice(account, TERTULIA_PYTHON),
-  released: (account) => new RustDevice(account, TERTULIA_RELEASED_PYTHON),
+  rust: (account) => new RustDevice(account),
 };
 
 /** Calls the cluster's REST API. */

@@ -28,7 +28,7 @@ const held = (count) =>
     look();
   });
 
-// That release's window begins with the answer if the answer comes in one read with the ack. An app's view then scrolls up.
+// The window begins with the answer if the answer comes in one read with the ack. An app's view then scrolls up.
 client.on('message', () => client.loadOlder(conversation()));
 client.start();
 await client.send(conversation(), { content: 'hola' });

@@ -114,7 +114,7 @@ class NativeApp extends RustDevice {
 
 /** `kind` is `rust`, `javascript`, or `keyless`: a browser without encryption. */
 export function appOf(kind, account) {
-  if (kind === "rust") return new NativeApp({ ...account, alwaysEncrypts: false }, process.env.TERTULIA_PYTHON);
+  if (kind === "rust") return new NativeApp({ ...account, alwaysEncrypts: false });
   const app = new BrowserApp({ ...account, encrypts: kind !== "keyless" });
   const onItsClock =
     (name) =>
