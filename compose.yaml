@@ -16,15 +16,16 @@ x-tertulia: &tertulia
 
 services:
   postgres:
-    image: postgres:17
+    # A volume opens only with the major version that made it, so keep that version here or start again with `down --volumes`.
+    image: postgres:18
     command: [postgres, -c, wal_level=logical]
     # It has no published port.
-    environment: {POSTGRES_USER: tertulia, POSTGRES_HOST_AUTH_METHOD: trust}
+    environment: {POSTGRES_USER: tertulia, POSTGRES_HOST_AUTH_METHOD: trust, PGDATA: /var/lib/postgresql/data}
     volumes: [postgres:/var/lib/postgresql/data]
     healthcheck: {test: [CMD, pg_isready, --host=127.0.0.1, --username=tertulia], interval: 1s, retries: 60}
 
   redis:
-    image: redis:7
+    image: redis:8
 
   # SeaweedFS, an S3 server.
   bucket:

@@ -81,7 +81,7 @@ backup:
   keep: 7
   # Your PersistentVolumeClaim, with room for one backup more than that.
   claim: ""
-  # Provides pg_dump and pg_restore: a Debian-based image of your stores' major version, such as postgres:17.
+  # Provides pg_dump and pg_restore: a Debian-based image of your stores' major version, such as postgres:18.
   image: ""
 
 # Without cert-manager, you create the Secrets RELEASE-issuer-tls, RELEASE-router-tls, RELEASE-worker-tls and RELEASE-operator-tls.

@@ -13,7 +13,7 @@
 {{- $_ := set $pod.spec "volumes" (concat $pod.spec.volumes (list
       (dict "name" "programs" "emptyDir" dict)
       (dict "name" "backups" "persistentVolumeClaim" (dict "claimName" (required "set backup.claim" .claim))))) }}
-{{- $_ := set $main "image" (required "set backup.image to the Postgres image of your stores' version, such as postgres:17" .image) }}
+{{- $_ := set $main "image" (required "set backup.image to the Postgres image of your stores' version, such as postgres:18" .image) }}
 {{- $_ := set $main "volumeMounts" (concat $main.volumeMounts (list $programs (dict "name" "backups" "mountPath" "/backups"))) }}
 {{- if not (contains `"name":"SSL_CERT_FILE"` (toJson $main.env)) }}
 {{- $_ := set $main "env" (prepend $main.env (dict "name" "SSL_CERT_FILE" "value" (print $programs.mountPath "/ca-certificates.crt"))) }}

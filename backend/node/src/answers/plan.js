@@ -110,7 +110,7 @@ export function planOf(events, question, agent, { isAlone }) {
 /** Like `attemptsOf`, but an attempt also has the first messages that it shares with a later one. */
 function wholeAttemptsOf(/** @type {AnswerMessage[]} */ answers) {
   return attemptsOf(answers).map((attempt) => {
-    for (const message of [...answers].reverse())
+    for (const message of answers.toReversed())
       if (message.answer.index === attempt[0].answer.after) attempt.unshift(message);
     return attempt;
   });
