@@ -29,7 +29,6 @@ const PUBLIC = {
   "static/elements/index.js": ELEMENTS,
   "elements/tertulia-client/index.js": join(CLIENT, "index.js"),
   "elements/tertulia-client/files/index.js": join(CLIENT, "files/index.js"),
-  "tertulia-client/index.js": join(CLIENT, "index.js"),
 };
 
 /** @satisfies {BuildOptions} */

@@ -2,7 +2,6 @@
 
 import { randomUUID } from "node:crypto";
 import { acting, conversationPath, membersPath, messagePath, texts, userPath } from "./api.js";
-import { BadRequestError } from "./errors.js";
 import { readFeed } from "./feed.js";
 import { segment, teamSegment, userSegment, userText } from "./ids.js";
 import { StreamWriter, tempIdOf } from "./streams.js";
@@ -68,25 +67,15 @@ export class ConversationCalls {
    */
   async stream(conversationId, chunks, options = {}) {
     const { as_user, temp_id: firstId = randomUUID(), thread, silent, custom, app_data } = options;
-    let markdown = (options.markdown ?? true) || undefined;
+    const markdown = (options.markdown ?? true) || undefined;
     const [path, query] = [`${conversationPath(conversationId)}/streams`, acting(as_user)];
     const tempId = () => tempIdOf(firstId, writer.part);
     /** @type {Event[]} */
     const sent = [];
-    /**
-     * @type {<T>(request: () => Promise<T>) => Promise<T>} retries without `markdown`, which routers before 0.5.0
-     *   reject
-     */
-    const withMarkdown = (request) =>
-      request().catch((error) => {
-        if (!(error instanceof BadRequestError && error.detail.includes("unknown field `markdown`"))) throw error;
-        markdown = undefined;
-        return request();
-      });
     const send = async (/** @type {string | undefined} */ content) => {
       const fields = writer.part ? { as_user, thread, silent, custom, app_data } : options;
-      const message = { ...fields, conversation_id: conversationId, temp_id: tempId(), content };
-      sent.push(await withMarkdown(() => this.send({ ...message, markdown })));
+      const message = { ...fields, conversation_id: conversationId, temp_id: tempId(), content, markdown };
+      sent.push(await this.send(message));
     };
     const cancel = async () => {
       // A `temp_id` of only dots cannot be a path segment, so its stream is left to expire.
@@ -96,8 +85,8 @@ export class ConversationCalls {
     /** @type {StreamWriter} */
     const writer = new StreamWriter((offset, text) => {
       const if_last_message_no = writer.part ? undefined : options.if_last_message_no;
-      const delta = { temp_id: tempId(), thread, if_last_message_no, offset, text };
-      return withMarkdown(() => this.#api.call("POST", path, query, { ...delta, markdown }));
+      const delta = { temp_id: tempId(), thread, if_last_message_no, offset, text, markdown };
+      return this.#api.call("POST", path, query, delta);
     }, send);
     try {
       const content = await writer.write(chunks);

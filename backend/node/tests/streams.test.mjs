@@ -85,12 +85,3 @@ test("splitting a long text keeps characters and code blocks intact, and stops a
   await assert.rejects(chat.stream("C", Array(200).fill("ñ".repeat(4000))), RangeError);
   assert.equal(contents().length, 64);
 });
-
-test("`markdown` is left out for an older router that rejects it", async (t) => {
-  const url = await serve(t, ({ path, body }) => {
-    if (path.endsWith("/streams")) return { status: 204 };
-    const problem = JSON.stringify({ code: "bad_request", detail: "`markdown`: unknown field `markdown`" });
-    return body.includes("markdown") ? { status: 400, body: problem } : { status: 201, body: `{"message":${body}}` };
-  });
-  assert.equal((await new Tertulia({ url, apiKey: "key" }).stream("C", ["a"])).content, "a");
-});

@@ -105,19 +105,6 @@ def test_splitting_keeps_characters_and_code_blocks_and_stops_an_endless_text(se
     assert len(server.messages) == len(parts) + 64
 
 
-@pytest.mark.parametrize("route", ["/streams", "/messages"])
-def test_an_older_router_gets_no_markdown_flag(serve: Serve, route: str) -> None:
-    server = Server({})
-
-    def older(request: Request) -> Response:
-        if request.path.endswith(route) and b"markdown" in request.body:
-            return Response(400, b'{"code": "bad_request", "detail": "unknown field `markdown`, expected `text`"}')
-        return server(request)
-
-    assert dict(Tertulia(serve(older), "key").stream("C", "a", temp_id="t")) == {"content": "a", "temp_id": "t"}
-    server.expect((0, ""))
-
-
 def test_an_empty_stream_sends_only_its_files(serve: Serve) -> None:
     server = Server({})
     chat = Tertulia(serve(server), "key")

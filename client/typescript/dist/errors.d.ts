@@ -8,7 +8,7 @@ export function asError(thrown: unknown): Error & Partial<CommandError>;
 export class CommandError extends Error {
     /** @param {import("./protocol.js").Refusal} refusal */
     constructor({ code, message, retryable, retry_after_ms: retryAfterMs, moderation }: import("./protocol.js").Refusal);
-    /** A code of docs/reference/protocol.md; or `lost`: the connection went before the answer came; or `too_large` or `encrypted`. */
+    /** A code of docs/reference/protocol.md; or `lost`: the connection went before the answer came; or `too_large`, `encrypted` or `server_outdated`. */
     code: string;
     /** Whether the same command may work later. */
     retryable: boolean;

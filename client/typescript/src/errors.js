@@ -6,7 +6,7 @@ export class CommandError extends Error {
   constructor({ code, message, retryable, retry_after_ms: retryAfterMs, moderation }) {
     super(message);
     this.name = "CommandError";
-    /** A code of docs/reference/protocol.md; or `lost`: the connection went before the answer came; or `too_large` or `encrypted`. */
+    /** A code of docs/reference/protocol.md; or `lost`: the connection went before the answer came; or `too_large`, `encrypted` or `server_outdated`. */
     this.code = code;
     /** Whether the same command may work later. */
     this.retryable = retryable;

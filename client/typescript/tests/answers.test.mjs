@@ -13,7 +13,7 @@ import { until } from "./support/server.mjs";
 const START = '{"type":"text-delta","id":"0","delta":"';
 
 async function answering(t) {
-  const scene = await stage(t, { level: 18 });
+  const scene = await stage(t);
   const { client, conversation } = await scene.showing("a question");
   const [view, question_id] = [messagesView(client, DIRECT), conversation.log.last.id];
   const delta = (answer, expires_in_ms = 60_000) =>

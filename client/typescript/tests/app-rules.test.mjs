@@ -39,7 +39,7 @@ test("a keyed conversation's id derives from its two users and key as in Rust, a
 });
 
 test("a sync with previews needs no history request, and its previews are available offline", async (t) => {
-  const { server, setRows, open, connect } = await stage(t, { level: 8, users_open_direct: false });
+  const { server, setRows, open, connect } = await stage(t, { users_open_direct: false });
   setRows(
     previewed(
       directEvent(5),
@@ -60,14 +60,10 @@ test("a sync with previews needs no history request, and its previews are availa
   assert.deepEqual(
     { ...client.features },
     {
-      hasAppRules: true,
       opensDirect: false,
       createsGroups: true,
-      createsEncrypted: false,
+      createsEncrypted: true,
       encryption: "unset",
-      followsByGrant: false,
-      hasEncryptionPolicy: false,
-      hasReactionRules: false,
       uploads: undefined,
       lockedProfileFields: [],
       browsesGroups: false,
@@ -101,14 +97,6 @@ test("a conversation that the app opens gets its peer, even if its push arrives 
   assert.equal(client.conversation(DIRECT).peerId, null);
   setRows(directRow());
   await until("the peer", () => client.conversation(DIRECT).peerId === ANA);
-});
-
-test("an older server gets no request for features that it lacks", async (t) => {
-  const { server, showing } = await stage(t, {});
-  const { client, conversation } = await showing("hello");
-  assert.deepEqual([client.preview(conversation).text, client.badge], ["hello", 1]);
-  assert.deepEqual([server.heardOf("sync")[0].data, server.heardOf("stream:list")], [{ rev: 0, limit: 200 }, []]);
-  await assert.rejects(client.clear(conversation), { code: "unknown_type" });
 });
 
 test("the app's silent message is marked, and is not unread", async (t) => {

@@ -32,7 +32,7 @@ const PLAIN = {
 const contentOf = (event) => Object.fromEntries(Object.entries(event).filter(([name]) => name in { ...ALL, ...PLAIN }));
 
 test("content fields survive storage and a text edit, but not another device's edit that omits them", async (t) => {
-  const { server, open, connect, showing } = await stage(t, { level: 14 });
+  const { server, open, connect, showing } = await stage(t);
   const { client, conversation } = await showing("hello");
   const newest = (client) => client.conversation(DIRECT).log.events.findLast((it) => it.kind === "message");
 
@@ -70,7 +70,7 @@ test("a notification's event keeps all content fields, and is dropped if one has
 });
 
 test("the back end's `app_data` survives a user's edit, and is not sent by an edit or a forward", async (t) => {
-  const { server, showing } = await stage(t, { level: 14 });
+  const { server, showing } = await stage(t);
   const { client, conversation } = await showing("hello");
   const commit = (fields) => (server.commit(server.conversation(DIRECT), ME, fields), client.request("ping"));
   const offer = () => client.timeline(conversation).find((item) => item.seq === 2);
@@ -90,8 +90,8 @@ test("the back end's `app_data` survives a user's edit, and is not sent by an ed
   assert.doesNotMatch(JSON.stringify(conversation.log.events), /accepted/);
 });
 
-test("an unsent message shows its custom data and truncated link card; level 13 gets only the URL", async (t) => {
-  const { server, open, connect } = await stage(t, { level: 13 });
+test("an unsent message shows its custom data and truncated link card", async (t) => {
+  const { server, open, connect } = await stage(t);
   const client = await open();
   const conversation = client.direct(ANA);
   const link = { url: "https://example.com/lamp", title: " A\nlamp ", description: "ñ".repeat(600) };
@@ -102,5 +102,5 @@ test("an unsent message shows its custom data and truncated link card; level 13 
   await connect(client);
   await until("it is sent", () => client.unsent.length === 0);
   const [{ data }] = server.heardOf("dm:send");
-  assert.deepEqual([data.content, data.link], [link.url, undefined]);
+  assert.deepEqual([data.content, data.link.url, data.link.title], [link.url, link.url, "A lamp"]);
 });

@@ -24,7 +24,7 @@ import { until } from "./support/server.mjs";
 
 /** A client that shows these events, each as its sender and its fields. */
 async function chatWith(t, events, fields, policy) {
-  const { server, open, connect } = await stage(t, { level: 18, encryption: policy });
+  const { server, open, connect } = await stage(t, { encryption: policy });
   const log = server.conversation(DIRECT, [ME, ANA]);
   for (const [sender, content] of events) server.commit(log, sender, content);
   const encryption = new FakeEncryption(fields);

@@ -27,7 +27,7 @@ function fakeEncryption() {
 }
 
 async function group(t, policy) {
-  const { connect, open, setRows } = await stage(t, { level: 18, encryption: policy });
+  const { connect, open, setRows } = await stage(t, { encryption: policy });
   setRows(row({ conversation_id: GROUP, kind: "group", name: "Team" }));
   const encryption = fakeEncryption();
   const client = await connect(await open({ encryption }));
@@ -64,7 +64,7 @@ test("turning encryption on updates the settings, and a later `never` needs the 
 });
 
 async function direct(t, policy, ...events) {
-  const { connect, open, server } = await stage(t, { level: 18, encryption: policy });
+  const { connect, open, server } = await stage(t, { encryption: policy });
   const log = server.conversation(DIRECT, [ME, ANA]);
   for (const [sender, fields] of events) server.commit(log, sender, fields);
   const client = await connect(await open());

@@ -51,7 +51,7 @@ test("a draft for somebody new survives a reload, waits for the conversation, an
   await until("the first sync", () => server.heardOf("sync").length > 0);
   assert.deepEqual(server.heardOf("conversation:keep"), []);
 
-  // This server does not know the command, as one of an earlier release.
+  // This server refuses the command.
   const warn = t.mock.method(console, "warn", () => {});
   server.write(BRUNO, ANA, "hello");
   await until("the refusal", () => conversation.keeping === null);

@@ -66,30 +66,28 @@ test("a file that is refused later fails alone, and the rest is sent with the ri
   );
 });
 
-for (const level of [13, 14]) {
-  test(`at level ${level} sends, edits and forwards keep the supported media fields and link card`, async (t) => {
-    const { open, connect, chat } = await restStage(t, level);
-    const client = await open();
-    const files = [file("v.m4a", "audio/x-m4a", { waveform: "AAEC" }), video("v.mp4")];
-    await send(client, { files, link: { ...LINK, picture: photo("card") } });
-    const newest = () => client.preview(client.direct(ANA));
-    const detailsOf = (all) => all.map((it) => it.waveform ?? it.thumbnail_of ?? null);
-    assert.deepEqual([detailsOf(newest().uploads), newest().link.picture], [["AAEC", null, 1, null], 3]);
-    await drained(await connect(client));
-    assert.deepEqual(detailsOf(newest().attachments), level === 14 ? ["AAEC", null, 1, null] : Array(4).fill(null));
+test("sends, edits and forwards keep the media fields and the link card", async (t) => {
+  const { open, connect, chat } = await restStage(t);
+  const client = await open();
+  const files = [file("v.m4a", "audio/x-m4a", { waveform: "AAEC" }), video("v.mp4")];
+  await send(client, { files, link: { ...LINK, picture: photo("card") } });
+  const newest = () => client.preview(client.direct(ANA));
+  const detailsOf = (all) => all.map((it) => it.waveform ?? it.thumbnail_of ?? null);
+  assert.deepEqual([detailsOf(newest().uploads), newest().link.picture], [["AAEC", null, 1, null], 3]);
+  await drained(await connect(client));
+  assert.deepEqual(detailsOf(newest().attachments), ["AAEC", null, 1, null]);
 
-    const { event } = newest();
-    await client.edit(client.direct(ANA), event, "edited");
-    await client.forward(client.direct(ANA), event);
-    await drained(client);
-    const media = [{ waveform: "AAEC" }, null, { thumbnail_of: 1 }, null];
-    assert.deepEqual(
-      chat.events.map((it) => [it.attachments.length, it.media, it.link]),
-      Array(3).fill(level === 14 ? [4, media, { ...LINK, picture: 3 }] : [4, undefined, undefined]),
-    );
-    assert.doesNotMatch(JSON.stringify(chat.events.map((it) => it.attachments)), /waveform|thumbnail/);
-  });
-}
+  const { event } = newest();
+  await client.edit(client.direct(ANA), event, "edited");
+  await client.forward(client.direct(ANA), event);
+  await drained(client);
+  const media = [{ waveform: "AAEC" }, null, { thumbnail_of: 1 }, null];
+  assert.deepEqual(
+    chat.events.map((it) => [it.attachments.length, it.media, it.link]),
+    Array(3).fill([4, media, { ...LINK, picture: 3 }]),
+  );
+  assert.doesNotMatch(JSON.stringify(chat.events.map((it) => it.attachments)), /waveform|thumbnail/);
+});
 
 test("invalid waveforms and thumbnails beyond the file limit are dropped, and the files are queued", async (t) => {
   const client = await (await restStage(t, 14)).open();

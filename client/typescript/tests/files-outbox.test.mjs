@@ -238,29 +238,28 @@ test("no unencrypted file is uploaded for an encrypted conversation", async (t) 
   assert.deepEqual([steps(), server.heardOf("dm:send")], [["announce"], []]);
 });
 
-for (const [level, placeholders] of [[8], [9, [null, "1QcSHQRnh493V4dIh4eXh1h4kJUI"]]]) {
-  test(`at level ${level} sends, edits and forwards have valid file names, sizes and placeholders`, async (t) => {
-    const { online, chat } = await restStage(t, level);
-    const client = await online();
-    const odd = photo("one", { name: `C:\\a\\b\n${"😀".repeat(90)}.JPG`, width: NaN, height: null, placeholder: "?" });
-    await send(client, odd, photo("two", { width: 639.6, height: 480, placeholder: "1QcSHQRnh493V4dIh4eXh1h4kJUI" }));
-    await drained(client);
-    const { event, attachments } = newest(client);
-    assert.equal(attachments[1].placeholder, placeholders?.[1]);
-    await client.edit(client.direct(ANA), event, "caption");
-    await client.forward(client.direct(ANA), event);
-    await drained(client);
-    const common = { content_type: "image/jpeg", size_bytes: 3 };
-    const expected = [
-      { ...common, key: "A1", name: `b ${"😀".repeat(62)}.JPG` },
-      { ...common, key: "A2", name: "photo.jpg", width: 640, height: 480 },
-    ];
-    assert.deepEqual(
-      chat.events.map((it) => [it.attachments, it.placeholders]),
-      Array(3).fill([expected, placeholders]),
-    );
-  });
-}
+test("sends, edits and forwards have valid file names, sizes and placeholders", async (t) => {
+  const placeholders = [null, "1QcSHQRnh493V4dIh4eXh1h4kJUI"];
+  const { online, chat } = await restStage(t);
+  const client = await online();
+  const odd = photo("one", { name: `C:\\a\\b\n${"😀".repeat(90)}.JPG`, width: NaN, height: null, placeholder: "?" });
+  await send(client, odd, photo("two", { width: 639.6, height: 480, placeholder: "1QcSHQRnh493V4dIh4eXh1h4kJUI" }));
+  await drained(client);
+  const { event, attachments } = newest(client);
+  assert.equal(attachments[1].placeholder, placeholders[1]);
+  await client.edit(client.direct(ANA), event, "caption");
+  await client.forward(client.direct(ANA), event);
+  await drained(client);
+  const common = { content_type: "image/jpeg", size_bytes: 3 };
+  const expected = [
+    { ...common, key: "A1", name: `b ${"😀".repeat(62)}.JPG` },
+    { ...common, key: "A2", name: "photo.jpg", width: 640, height: 480 },
+  ];
+  assert.deepEqual(
+    chat.events.map((it) => [it.attachments, it.placeholders]),
+    Array(3).fill([expected, placeholders]),
+  );
+});
 
 test("stopping waits until a photo that is being copied, and the text behind it, are stored", async (t) => {
   const { open, stored } = await restStage(t);

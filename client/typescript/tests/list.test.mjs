@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { Client } from "../src/index.js";
 import { conversationView, listView, lookUpView } from "../src/views/index.js";
-import { DIRECT, directEvent, directRow, ok, refusal, stage } from "./support/app.mjs";
+import { DIRECT, directEvent, directRow, ok, profiles, refusal, stage } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME, row } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
@@ -14,7 +14,7 @@ const COUNTS = { unread_visible: 0, unread_mentions: 0 };
 const EMPTY = { last_message_no: 0, settings_seq: 1 };
 
 test("a row shows the back end's title above the peer's name, and a locked chat still allows pinning", async (t) => {
-  const { open, connect, setRows, answers } = await stage(t, { level: 14 });
+  const { open, connect, setRows, answers } = await stage(t);
   const settings = {
     seq: 1,
     title: "Lamp",
@@ -24,7 +24,7 @@ test("a row shows the back end's title above the peer's name, and a locked chat 
   };
   const { title, picture_url } = settings;
   setRows(directRow({ settings_seq: 1, preview: { ...COUNTS, title, picture_url, last_message: directEvent(1) } }));
-  answers["profile:get"] = () => ok({ users: [{ user_id: ANA, name: "Ana" }] });
+  answers["profile:sync"] = profiles([{ user_id: ANA, name: "Ana" }]);
   answers["conversation:get"] = () => ok({ settings });
   const client = await connect(await open());
   await until("the name", () => rowsOf(client)[0]?.subtitle === "Ana");
@@ -39,7 +39,7 @@ test("a row shows the back end's title above the peer's name, and a locked chat 
 
 for (const previews of [true, false]) {
   test(`${previews ? "with" : "without"} previews, a hidden chat is never listed before somebody writes`, async (t) => {
-    const { open, connect, setRows, answers, push } = await stage(t, { level: 14 });
+    const { open, connect, setRows, answers, push } = await stage(t);
     setRows(directRow({ ...EMPTY, preview: previews ? { ...COUNTS, hidden_until_message: true } : undefined }));
     answers["conversation:get"] = () => ok({ settings: { seq: 1, hidden_until_message: true } });
     const client = await open({ previews });
@@ -95,9 +95,9 @@ test("peers' names are prefetched with the list, and refreshed after five minute
   server.write(ANA, ME, "hello");
   server.write(BRUNO, ME, "nameless");
   let name = "Ana";
-  answers["profile:get"] = () => ok({ users: [{ user_id: ANA, name }] });
+  answers["profile:sync"] = (query) => profiles([{ user_id: ANA, name }])(query);
   const first = await connect(await open());
-  await until("the request", () => server.heardOf("profile:get").some(({ data }) => data.user_ids.includes(ANA)));
+  await until("the request", () => server.heardOf("profile:sync").some(({ data }) => data.users[0].user_id === ANA));
   await first.request("ping");
   await first.stop();
 

@@ -128,7 +128,8 @@ test("a start without a network shows the last state; with one it asks for what 
   await until("all is there", () => textsOf(again, ID).join() === "1,2,while away,3");
   assert.equal(server.heardOf("hello")[0].data.rev, 2);
   assert.equal(server.heardOf("sync")[0].data.rev, 2);
-  assert.ok(server.heardOf("history").every(({ data }) => data.after_seq >= 2), "what is held is not fetched again");
+  const firstSeqOf = ({ data }) => (data.before_seq ? data.before_seq - data.limit : data.after_seq + 1);
+  assert.ok(server.heardOf("history").every((it) => firstSeqOf(it) > 2), "what is held is not fetched again");
 });
 
 test("a conversation is read up to a message, or to its end", async (t) => {
@@ -314,7 +315,7 @@ test("rows and windows may be kept elsewhere, or not at all", async (t) => {
   const first = await started(t, server, ANA, options);
   await until("it is there", () => textsOf(first, ID).length === 1);
   await first.stop();
-  assert.ok([...cache.keys()].every((key) => key.includes("cache")) && cache.size === 2);
+  assert.deepEqual([...cache.keys()].map((key) => key.split(".")[1]).sort(), ["cache1", "cache1", "features"]);
   assert.ok(![...outbox.keys()].some((key) => key.includes("cache")));
   const none = await started(t, server, ANA, { storage: memoryStorage(outbox), cache: null });
   await until("it is there", () => textsOf(none, ID).length === 1);

@@ -20,13 +20,13 @@ import {
   saveProfile,
   searchInType,
 } from "../src/views/index.js";
-import { DIRECT, directEvent, ok, refusal, stage } from "./support/app.mjs";
+import { DIRECT, directEvent, ok, profiles, refusal, stage } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
 const words = wordsOf(english, { locale: "en" });
 const user = { user_id: ME, name: "Me", team: "acme" };
-const WELCOME = { level: 8, user, locked_profile_fields: ["avatar_url"] };
+const WELCOME = { user, locked_profile_fields: ["avatar_url"] };
 
 test("locked and unchanged fields of a profile are not sent, and the locks are known offline", async (t) => {
   const { open, connect, answers } = await stage(t, WELCOME);
@@ -43,7 +43,7 @@ test("locked and unchanged fields of a profile are not sent, and the locks are k
 
 test("a profile has the back end's data", async (t) => {
   const { open, connect, answers } = await stage(t);
-  answers["profile:get"] = () => ok({ users: [{ user_id: ANA, name: "Ana", app_data: { verified: true } }] });
+  answers["profile:sync"] = profiles([{ user_id: ANA, name: "Ana", app_data: { verified: true } }]);
   const client = await connect(await open());
   await until("the badge", () => client.profileOf(ANA)?.app_data?.verified);
   assert.equal(client.features.browsesGroups, false);
@@ -151,7 +151,7 @@ test("guests, bots and disabled accounts are marked, and offered only what works
     { user_id: ANA, name: "Ana", external: true },
     { user_id: BRUNO, name: "Bruno", external: true, bot: true, disabled: true },
   ];
-  answers["profile:get"] = () => ok({ users });
+  answers["profile:sync"] = profiles(users);
   const client = await connect(await open());
   await until("the profiles", () => [ANA, BRUNO].map((id) => client.profileOf(id)).every(Boolean));
   const group = (team) => ({ isGroup: true, mayAs: () => true, settings: { team } });

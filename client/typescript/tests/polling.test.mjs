@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { WebSocket, WebSocketServer } from "ws";
 import { Connection } from "../src/client/connection.js";
 
-const WELCOME = { limits: { commands_in_flight: 64, frame_bytes: 65_536 }, ping_interval_ms: 25_000 };
+const WELCOME = { limits: { commands_in_flight: 64, frame_bytes: 65_536 }, ping_interval_ms: 25_000, level: 19 };
 const replyTo = ({ id, type, data }) => ({ id, type: "ok", data: type === "hello" ? WELCOME : data });
 
 /** Follows the protocol strictly, and cuts the first response to every request that has a number. */

@@ -233,6 +233,8 @@ test("a pinned poll before the window is provisional until its votes are fetched
   react(BRUNO, "1. Pizza");
   for (let count = 0; count < 450; count++) server.commit(log, BRUNO, { content: "filler" });
   react(BRUNO, "2. Salad");
+  // The server has no result for a poll whose voting began before it counted votes.
+  log.events[0].reactions = ["1. Pizza", "2. Salad"].map((emoji) => ({ emoji, count: 1 }));
   const { client, settled } = await open();
   pin(log.events[0]);
   await settled();

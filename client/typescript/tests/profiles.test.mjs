@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { memoryStorage } from "../src/index.js";
-import { ok, stage } from "./support/app.mjs";
+import { profiles, stage } from "./support/app.mjs";
 import { ANA, ME } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
@@ -10,7 +10,7 @@ const PROFILE = { user_id: ANA, name: "Ana", avatar_url: "https://example.org/an
 
 test("a profile is cached for offline use, stays the same object, and is removed if its user is erased", async (t) => {
   const { open, connect, answers, stored } = await stage(t);
-  answers["profile:get"] = () => ok({ users: [PROFILE] });
+  answers["profile:sync"] = profiles([PROFILE]);
   const first = await connect(await open());
   await until("it is fetched", () => first.profileOf(ANA));
   first.met({ user_id: 7, name: "Seven" });
@@ -23,7 +23,7 @@ test("a profile is cached for offline use, stays the same object, and is removed
   assert.equal(client.profileOf(ANA), profile);
 
   await client.stop();
-  answers["profile:get"] = () => ok({ users: [] });
+  answers["profile:sync"] = profiles([]);
   await connect(client);
   await client.stop();
   assert.deepEqual([client.profileOf(ANA), client.nameOf(7)], [{ user_id: ANA }, "Seven"]);

@@ -47,28 +47,15 @@ test("a device is removed although the response to its registration was lost", a
   assert.equal(devices.size, 0);
 });
 
-test("push options that an older cluster lacks are left out, and are sent after its upgrade", async (t) => {
-  const { online, devices, server, faults, calls } = await restStage(t, 8);
+test("quiet hours fall back to the offset if the cluster does not know the device's zone", async (t) => {
+  const { online, faults, calls } = await restStage(t);
   const client = await online();
-  await client.push.register({ token: "a", provider: "expo" });
-  await becomes(client, "refused");
-  assert.deepEqual([client.push.error.message, calls], ["the provider expo needs a cluster at level 9", []]);
-  await client.push.register({ token: "b", provider: "fcm", language: "es" });
-  await becomes(client, "registered");
-  assert.deepEqual(Object.keys(devices.get("D-b")), ["token", "platform", "app_version"]);
-
   process.env.TZ = "Asia/Tokyo";
   faults.other = (_, { body }) => body.time_zone && problem(400, "bad_request");
   const hours = { from_minute: 1320, to_minute: 420 };
   await client.push.setQuietHours(hours);
   assert.deepEqual([calls.at(-2).body.time_zone, calls.at(-1).body], ["Asia/Tokyo", { ...hours, utc_offset: 540 }]);
   await assert.rejects(client.push.setQuietHours({ ...hours, time_zone: "Europe/Madrid" }), { code: "bad_request" });
-
-  server.welcome.level = 9;
-  server.close(ME, 1001);
-  await until("the language", () => devices.get("D-b").language === "es");
-  await client.push.setQuietHours(hours);
-  assert.deepEqual(calls.at(-1).body, { ...hours, utc_offset: 540 }, "a zone that the cluster does not know");
 });
 
 test("messages from notifications are shown offline and after a restart, until history replaces them", async (t) => {

@@ -30,8 +30,8 @@ test("the read mark stops at each kind of message as the shared test vectors say
 });
 
 /** Ana has written these messages, and the user opens the chat. */
-async function opened(t, messages, { settingsSeq, welcome } = {}) {
-  const world = await stage(t, welcome);
+async function opened(t, messages, { settingsSeq } = {}) {
+  const world = await stage(t);
   const { server } = world;
   const write = (fields) => server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fields });
   const events = messages.map(write);
@@ -83,7 +83,8 @@ test("a client without encryption leaves ciphertext unread, unless the app has i
 });
 
 test("Mark as read passes everything, also offline and in a chat that is not shown", async (t) => {
-  const { client, conversation, server, connect } = await opened(t, [TIMER, ENCRYPTED]);
+  const { client, conversation, server, connect, answers } = await opened(t, [TIMER, ENCRYPTED]);
+  answers["conversation:keep"] = () => ok({ kept: { version: 1 } });
   client.show(null);
   await client.stop();
   assert.equal(conversationActions(client, conversation).markRead, true);
@@ -120,7 +121,7 @@ test("auto-scrolling stops at a message with a timer, and does not return to row
 
 test("timers use the server's clock, also after a restart or when the device's clock is set back", async (t) => {
   const [realNow, fromSending] = [Date.now, { timer: { after_s: 3_600, from: "sending" } }];
-  const { server, open, connect } = await stage(t, { level: 8, now_ms: realNow() });
+  const { server, open, connect } = await stage(t, { now_ms: realNow() });
   server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fromSending });
   let aheadMs = 2 * HOUR_MS;
   t.mock.method(Date, "now", () => realNow() + aheadMs);
@@ -139,7 +140,7 @@ test("timers use the server's clock, also after a restart or when the device's c
 
 test("a clock that is set ahead during a connection expires nothing", async (t) => {
   const realNow = Date.now;
-  const { server, open, connect } = await stage(t, { level: 8, now_ms: realNow() });
+  const { server, open, connect } = await stage(t, { now_ms: realNow() });
   const timer = { after_s: 3_600, from: "sending" };
   server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", timer });
   const client = await connect(await open({ previews: false }));
@@ -156,7 +157,7 @@ test("a clock that is set ahead during a connection expires nothing", async (t) 
 
 test("a timer that has started on another device is not lengthened by being offline", async (t) => {
   const realNow = Date.now;
-  const { server, open, connect, setRows } = await stage(t, { level: 8, now_ms: realNow() });
+  const { server, open, connect, setRows } = await stage(t, { now_ms: realNow() });
   const sent = server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...TIMER });
   const first = await connect(await open({ previews: false }));
   await until("the message", () => first.direct(ANA).log.last?.waits_for_reading && first.isCaughtUp);
@@ -215,7 +216,7 @@ test("a group's read receipts are fetched again when the group is reopened", asy
 
 /** The server answers reports only once `answer` is called. */
 async function withCiphertext(t) {
-  const world = await opened(t, [ENCRYPTED, ENCRYPTED], { welcome: { level: 19 } });
+  const world = await opened(t, [ENCRYPTED, ENCRYPTED]);
   const { answers, server } = world;
   answers["conversation:keep"] = () => ({ error: { code: "unavailable" } });
   const answer = () =>

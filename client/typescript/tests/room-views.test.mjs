@@ -24,7 +24,7 @@ const unfollowed = { ...followed, left_seq: 2, kept: { version: 1, hidden_seq: 2
 
 /** A client with the room on its screen. `asked` has its commands since then. */
 async function watching(t, viewers = 2) {
-  const app = await stage(t, { level: 18 });
+  const app = await stage(t);
   const common = { conversation_id: ID, viewers, users: [{ user_id: ANA, name: "Ana" }] };
   Object.assign(app.answers, {
     "room:watch": () => {
@@ -177,7 +177,7 @@ test("blocking a user removes their messages from a `Room`", async (t) => {
 });
 
 test("`lookUp` returns null for a room that is not watched", async (t) => {
-  const app = await stage(t, { level: 18 });
+  const app = await stage(t);
   app.answers["conversation:get"] = () => ok({ conversation_id: ID, settings });
   assert.equal(await (await app.connect(await app.open())).lookUp(ID), null);
 });

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Clock } from "../src/client/clock.js";
-import { failure } from "../src/errors.js";
 import { Rooms } from "../src/rooms/rooms.js";
 import { MessageWindow } from "../src/rooms/window.js";
 
@@ -35,11 +34,10 @@ test("a room stays closed if another room's listener closes it during an update"
 });
 
 /** A room with a pinned poll, and the commands that its session has sent. */
-function watched({ userId = "me", refuses = () => false, page, history } = {}) {
+function watched({ userId = "me", page, history } = {}) {
   const asked = [];
   const request = async (_, data) => {
     asked.push(data);
-    if (refuses(data)) throw failure("bad_request", "unknown field");
     return { events: history };
   };
   const rooms = new Rooms({ clock: new Clock("", null), connection: { request }, userId });
@@ -95,12 +93,6 @@ test("an older poll that is pinned shows the viewer's own vote", async () => {
   update({ viewers: 1, pinned: { events: [poll(false)], last_seq: 2 } });
   await new Promise((resolve) => room.on("change", resolve));
   assert.equal(room.pinned[0].reactions[0].mine, true);
-});
-
-test("a router that rejects `totals` is asked again without that field", async () => {
-  const { room, asked } = watched({ refuses: (data) => data.totals });
-  await new Promise(setImmediate);
-  assert.deepEqual([asked.map((it) => it.totals), room.state], [[true, undefined], "watching"]);
 });
 
 test("a visitor asks for a new page before a link expires, and only once", (t) => {

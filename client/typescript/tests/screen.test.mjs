@@ -12,8 +12,8 @@ import { ME, MINUTE_MS, message, row } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
 /** An account with 60 direct conversations, the newest first. Only the last one is unread. */
-async function account(t, level = 19) {
-  const scene = await stage(t, { level });
+async function account(t) {
+  const scene = await stage(t);
   const rows = Array.from({ length: 60 }, (_, index) => {
     const [peer_id, unread] = [newUlid(), index === 59 ? 1 : 0];
     const conversation_id = directConversationId(ME, peer_id);
@@ -35,7 +35,7 @@ async function account(t, level = 19) {
     return { ...it, preview: { last_message, unread_visible: it.unread, unread_mentions: 0 } };
   };
   const versions = new Map(rows.map((it) => [it.peer_id, 1]));
-  scene.setRows(...(level < 19 ? rows.map(withPreview) : rows));
+  scene.setRows(...rows);
   scene.answers["conversation:previews"] = ({ conversation_ids: ids, limit }) => {
     const asked = ids ? ids.map((id) => rows.find((it) => it.conversation_id === id)) : rows.slice(0, limit);
     return ok({ conversations: asked.map(withPreview), has_more: false });
@@ -125,7 +125,7 @@ test("a new message in a visible row refreshes the name if the last check is som
 });
 
 test("a new device asks for fewer rows after their page was lost", async (t) => {
-  const { server, answers, open, setRows } = await stage(t, { level: 19 });
+  const { server, answers, open, setRows } = await stage(t);
   setRows();
   answers["conversation:previews"] = ({ limit }) => {
     if (limit <= 5) return ok({ conversations: [], has_more: false });
@@ -202,10 +202,4 @@ test("a list that does not report its visible rows gets previews for all rows th
   t.after(list.subscribe(() => {}));
   await until("all previews", () => list.getSnapshot().items.every((it) => it.preview));
   await settled();
-});
-
-test("an older cluster sends the previews with the rows", async (t) => {
-  const { server, items, take } = await account(t, 18);
-  assert.deepEqual([take("sync", "previews"), items().every((it) => it.preview)], [[true], true]);
-  assert.deepEqual([...server.heardOf("conversation:previews"), ...server.heardOf("profile:sync")], []);
 });

@@ -150,6 +150,32 @@ test("another user's token is refused before anything is sent with it", async (t
   assert.deepEqual(server.heardOf("dm:send"), []);
 });
 
+for (const level of [18, undefined]) {
+  test(`a server at level ${level} is reported once and gets nothing, and the outbox is sent after its upgrade`, async (t) => {
+    const server = await serverOf(t);
+    const warn = t.mock.method(console, "warn", () => {});
+    server.welcome = { level };
+    const ana = await server.client(t, ANA);
+    const item = await ana.send(ana.direct(BRUNO), "waits");
+    const seen = [];
+    ana.on("connection", (state) => seen.push([state, ana.connectionError?.code]));
+    ana.start();
+    await until("a second refusal", () => seen.length >= 4);
+    assert.deepEqual(seen.slice(0, 2), [
+      ["connecting", undefined],
+      ["offline", "server_outdated"],
+    ]);
+    assert.match(ana.connectionError.message, /server is too old.*0\.6\.0 or later/);
+    assert.equal(warn.mock.callCount(), 1);
+    assert.deepEqual(new Set(server.heard.map((it) => it.type)), new Set(["hello"]));
+    assert.deepEqual([item.state, ana.stoppedBy], ["pending", null]);
+
+    server.welcome = { level: 19 };
+    await until("the message", () => textsOf(ana, ID).includes("waits"));
+    assert.equal(ana.connectionError, null);
+  });
+}
+
 test("after goaway a client stays for a while, then moves, and what was under way is said again", async (t) => {
   const server = await serverOf(t);
   const ana = await started(t, server, ANA);

@@ -1,15 +1,11 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { WebSocket } from "ws";
 
 import { memoryStorage } from "../src/index.js";
 import { nodeSqlite } from "../src/sqlite/index.js";
 import { wordsOf } from "../src/sqlite/words.js";
-import { BRUNO, ME } from "./support/events.mjs";
+import { BRUNO } from "./support/events.mjs";
 import { connect, found, numbered, phone, scroll } from "./support/sqlite.mjs";
 
 /** A text, what is typed, and the excerpt. */
@@ -102,22 +98,18 @@ test("spellings that the server's search treats as equal fold to the same words"
   }
 });
 
-test("search words from 0.3.0 are rebuilt, also after an interruption, and 0.3.0 can still open them", async (t) => {
+test("search words from 0.3.0 are rebuilt, also after an interruption", async (t) => {
   const app = await phone(t);
-  const archive = new URL("../../../tests/releases/0.3.0/tertulia-client-0.3.0.tgz", import.meta.url);
-  execFileSync("tar", ["-xzf", fileURLToPath(archive), "-C", dirname(app.path)]);
-  const modules = ["index.js", "sqlite/index.js"].map((name) => import(join(dirname(app.path), "package/src", name)));
-  const [{ Client }, sqlite] = await Promise.all(modules);
-  async function withReleased(work) {
-    const options = { url: app.server.url, userId: ME, token: () => ME, platform: "bot", version: "1.0", WebSocket };
-    const client = await Client.open({ ...options, storage: sqlite.sqliteStorage(sqlite.nodeSqlite(app.db)) });
-    await work(client).finally(() => client.stop());
-  }
   const chat = app.chat().say("𝐇𝐞𝐥𝐥𝐨 ٢٠٢٤", ...numbered(1, 600), "𝐇𝐞𝐥𝐥𝐨 علي", "Mañana");
-  await withReleased(async (client) => {
-    await scroll(await connect(client, chat), chat);
-    assert.deepEqual([await found(client, "hello"), await found(client, "manana")], [[], [603]]);
-  });
+  const writer = await app.open();
+  await scroll(await connect(writer, chat), chat);
+  await writer.stop();
+  // The table and the words as 0.3.0 stored them.
+  app.db.exec("ALTER TABLE tertulia_format DROP COLUMN refold_after");
+  const store = app.db.prepare(`UPDATE tertulia_event
+    SET words = :words, bytes = bytes - length(CAST(words AS BLOB)) + length(CAST(:words AS BLOB)) WHERE seq = :seq`);
+  store.run({ seq: 1, words: " h e l l o ٢٠٢٤" });
+  store.run({ seq: 602, words: " h e l l o علي" });
 
   const driver = nodeSqlite(app.db);
   let batchesLeft = 1;
@@ -136,5 +128,4 @@ test("search words from 0.3.0 are rebuilt, also after an interruption, and 0.3.0
   const overheads = "SELECT DISTINCT bytes - length(CAST(body || words AS BLOB)) FROM tertulia_event";
   assert.equal(app.db.prepare(overheads).all().length, 1, "each row's size counts its new words");
   await client.stop();
-  await withReleased(async (released) => assert.deepEqual(await found(released, "manana"), [603]));
 });

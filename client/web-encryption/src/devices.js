@@ -17,9 +17,6 @@ import * as trust from "./rules/trust.js";
  */
 /** @typedef {{ sign_in_id: string, current: boolean, refresh_passes: boolean }} DeviceSignIn */
 
-/** From this level on, the server records each device's sign-in. */
-const SIGN_INS_LEVEL = 19;
-
 export class Devices {
   #vault;
   #parts;
@@ -56,8 +53,7 @@ export class Devices {
    * @returns {Promise<Map<string, DeviceSignIn>>}
    */
   async signIns() {
-    const { host, server } = this.#parts().shared;
-    const devices = (host.level?.() ?? 0) < SIGN_INS_LEVEL ? [] : await server.ownDevices();
+    const devices = await this.#parts().shared.server.ownDevices();
     return new Map(devices.flatMap(({ device_id: id, sign_in: signIn }) => (signIn ? [[id, signIn]] : [])));
   }
 

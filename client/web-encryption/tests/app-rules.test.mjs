@@ -13,7 +13,6 @@ const KEYED = "63GD0N3S4Y4J59F8NV62P01049";
 
 async function begun(t, peer = BEA, options) {
   const stage = await Stage.open(t);
-  stage.server.welcome = { level: 8 };
   const [ana, other] = [await stage.app(ANA), await stage.app(peer, options)];
   const held = stage.server.conversation(KEYED, [ANA, peer]);
   stage.server.commit(held, APP_ID, { kind: "updated", settings: { seq: 1, key: "order-17" } });

@@ -115,10 +115,10 @@ test("a lost key is requested, and in a large group a new device gets what was e
   const group = stage.largeGroup("ana", "bea");
   stage.isWithheld = () => true;
   const early = await ana.say(group, "early");
-  stage.isWithheld = () => false;
   pass(1_000);
   const laptop = await stage.app("bea");
   const late = await ana.say(group, "late");
+  stage.isWithheld = () => false;
   for (const app of [bea, laptop]) assert.equal(await app.read(late), "key_missing");
   await eventually("the phone to read both", async () => (await bea.read(early)) === "early");
   await eventually("the laptop to read it", async () => (await laptop.read(late)) === "late");

@@ -7,7 +7,6 @@ import { test } from "node:test";
 
 import { Stage, clock, eventually, verify } from "./support/stage.mjs";
 
-const open = (t) => Stage.open(t, { level: 18 });
 const reads = (app, event, text) =>
   eventually(`${app.user} to read ${text}`, async () => (await app.read(event)) === text);
 const usesBackup = (app) => eventually("the backup", async () => (await app.encryption.notInBackup()) === 0);
@@ -15,7 +14,7 @@ const lettersTo = (stage, { id }) => stage.letters.filter((it) => it.device_id =
 const failure = (app) => eventually("an error", () => app.told.find(([name]) => name === "error")?.[1]);
 
 test("a key sent to the recovery device is erased only once its session is in the backup", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
   const key = await broken.encryption.createBackup();
   await broken.close();
@@ -38,7 +37,7 @@ test("a key sent to the recovery device is erased only once its session is in th
 });
 
 test("a verified contact's recovery device needs approval, and keys restored from it are unverified", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
   await verify(ana, bea);
   await verify(bea, ana);
@@ -66,7 +65,7 @@ test("a verified contact's recovery device needs approval, and keys restored fro
 });
 
 test("an unverified contact's unapproved recovery device is reported as a new device", async (t) => {
-  const [stage, pass] = [await open(t), clock(t)];
+  const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, bea, planted] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
   stage.devices.get(planted.id).isListed = false;
   await ana.say(bea, "first");
@@ -92,7 +91,7 @@ test("a session that a sender of 0.4.0 gave only to another device is found in t
 });
 
 test("only the user's own restored session turns encryption on in a group", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const groups = [stage.group("ana", "bea"), stage.group("ana", "bea")];
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
   const key = await bea.encryption.createBackup();
@@ -109,7 +108,7 @@ test("only the user's own restored session turns encryption on in a group", asyn
 });
 
 test("with a supplied secret two first devices make one backup, and a new phone reads everything", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const { promise: isKnown, resolve } = withResolvers();
   const recoverySecret = () => isKnown.then(() => secret);
   const first = [await stage.app("bea", { recoverySecret }), await stage.app("bea", { recoverySecret })];
@@ -127,7 +126,7 @@ test("with a supplied secret two first devices make one backup, and a new phone 
 });
 
 test("a `recoverySecret` that fails or returns a wrong value leaves the backup unchanged", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   await usesBackup(await stage.app("bea", { recoverySecret: () => secret }));
   const { body } = stage.backups.get("bea");
   const wrong = [
@@ -145,7 +144,7 @@ test("a `recoverySecret` that fails or returns a wrong value leaves the backup u
 });
 
 test("a `recoverySecret` that never returns is reported, and called again", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const { setTimeout: later } = globalThis;
   t.mock.method(globalThis, "setTimeout", (run, ms, ...rest) =>
     later(run, [60_000, 5_000].includes(ms) ? 200 : ms, ...rest),
@@ -157,7 +156,7 @@ test("a `recoverySecret` that never returns is reported, and called again", asyn
 });
 
 test("a backup counts as complete only once its recovery device is published", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const app = await stage.app("bea");
   const seen = [];
   stage.refuse = (route) => {
@@ -171,7 +170,7 @@ test("a backup counts as complete only once its recovery device is published", a
 });
 
 test("after the app has lost its secret, a new backup can switch to the app's new secret", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   await usesBackup(await stage.app("bea", { recoverySecret: () => randomBytes(32) }));
   const app = await stage.app("bea", { recoverySecret: () => secret });
   await failure(app);
@@ -181,7 +180,7 @@ test("after the app has lost its secret, a new backup can switch to the app's ne
 });
 
 test("a new device fetches the old device's last session keys before removing that device", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const [ana, old] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => secret })];
   await usesBackup(old);
   stage.refuse = (route) => route === "POST keys/backup/entries";
@@ -197,7 +196,7 @@ test("a new device fetches the old device's last session keys before removing th
 
 for (const timer of [undefined, { after_s: 600, from: "reading" }]) {
   test(`a message stays unread until the backup is restored, ${timer ? "with" : "without"} a timer`, async (t) => {
-    const stage = await open(t);
+    const stage = await Stage.open(t);
     const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
     const key = await broken.encryption.createBackup();
     await broken.close();
@@ -226,7 +225,7 @@ for (const timer of [undefined, { after_s: 600, from: "reading" }]) {
 }
 
 test("without a backup, a message that cannot be read stays unread until a later one is read", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
   await broken.close();
   const lost = await ana.say(broken, "to a broken phone");
@@ -246,7 +245,7 @@ test("without a backup, a message that cannot be read stays unread until a later
 });
 
 test("a sign-out finishes the backup, or reports that it could not", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const ana = await stage.app("ana");
   for (const isDown of [false, true]) {
     const phone = await stage.app(`bea-${isDown}`);
@@ -263,7 +262,7 @@ test("a sign-out finishes the backup, or reports that it could not", async (t) =
 });
 
 test("a lost secret is reported within a week, and the backup is replaced only when the app asks", async (t) => {
-  const [stage, pass] = [await open(t), clock(t)];
+  const [stage, pass] = [await Stage.open(t), clock(t)];
   let secret = randomBytes(32);
   const recoverySecret = () => secret;
   const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
@@ -284,7 +283,7 @@ test("a lost secret is reported within a week, and the backup is replaced only w
 });
 
 test("a supplied secret still opens the entries from before a recovery key replaced it", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => secret })];
   const message = await ana.say(phone, "history");
   await reads(phone, message, "history");
@@ -295,7 +294,7 @@ test("a supplied secret still opens the entries from before a recovery key repla
 });
 
 test("after a server restore, the current session is resent to the recovery device and the backup", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
   const [key] = [await broken.encryption.createBackup(), await ana.encryption.createBackup()];
   await broken.close();
@@ -320,7 +319,7 @@ test("after a server restore, the current session is resent to the recovery devi
 });
 
 test("replacing the secret keeps messages readable, and the old recovery device gets no more keys", async (t) => {
-  const [stage, secrets] = [await open(t), [randomBytes(32)]];
+  const [stage, secrets] = [await Stage.open(t), [randomBytes(32)]];
   const recoverySecret = ofTheGuide(async (_, { method }) => {
     if (method === "POST") secrets.unshift(randomBytes(32));
     return Response.json(secrets.map((it) => it.toString("base64")));
@@ -340,7 +339,7 @@ test("replacing the secret keeps messages readable, and the old recovery device 
 });
 
 test("a new device finishes an interrupted secret replacement, and never writes with the old secret", async (t) => {
-  const [stage, previous] = [await open(t), randomBytes(32)];
+  const [stage, previous] = [await Stage.open(t), randomBytes(32)];
   const [ana, lost] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => previous })];
   await eventually("the recovery device", () => stage.recoveryOf("bea"));
   await lost.close();
@@ -359,7 +358,7 @@ test("a new device finishes an interrupted secret replacement, and never writes 
 });
 
 test("a backup is abandoned if its recovery device is forged, or replaced with a supplied secret", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const first = await stage.app("bea", { recoverySecret: () => secret });
   const taken = await eventually("the recovery device", () => stage.recoveryOf("bea"));
   await first.close();
@@ -383,18 +382,8 @@ function withResolvers() {
   return { promise: new Promise((it) => (resolve = it)), resolve };
 }
 
-test("a connected device publishes its recovery device when the cluster's level rises", async (t) => {
-  const stage = await Stage.open(t, { level: 17 });
-  const bea = await stage.app("bea");
-  await bea.encryption.createBackup();
-  assert.equal(stage.recoveryOf("bea"), undefined);
-  stage.server.push("bea", "upgraded", { level: 18 });
-  await eventually("the recovery device", () => stage.recoveryOf("bea"));
-  assert.ok(bea.client.features.hasEncryptionPolicy);
-});
-
 test("the user is prompted if the backup was erased or corrupted, also with a supplied secret", async (t) => {
-  const [stage, pass, secrets] = [await open(t), clock(t), [randomBytes(32)]];
+  const [stage, pass, secrets] = [await Stage.open(t), clock(t), [randomBytes(32)]];
   const recoverySecret = ({ replace }) => (replace && secrets.unshift(randomBytes(32)), secrets);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
   await ana.encryption.createBackup();
@@ -412,7 +401,7 @@ test("the user is prompted if the backup was erased or corrupted, also with a su
 });
 
 test("a forged backup header cannot mark a recovery key as app-supplied, or backdate its replacement", async (t) => {
-  const [stage, pass] = [await open(t), clock(t)];
+  const [stage, pass] = [await Stage.open(t), clock(t)];
   const key = await (await stage.app("bea")).encryption.createBackup();
   const change = (fields) => {
     const backup = stage.backups.get("bea");

@@ -9,7 +9,6 @@ import { backupAdvice, keysView, signOutAdvice } from "tertulia-client/views";
 import { entryKeyOf, newBackup, recoveryDeviceId, secretOf } from "../src/crypto/recovery.js";
 import { Stage, eventually } from "./support/stage.mjs";
 
-const open = (t) => Stage.open(t, { level: 19 });
 const reads = (app, event, text) =>
   eventually(`${app.user} to read ${text}`, async () => (await app.read(event)) === text);
 const usesBackup = (app) => eventually("the backup", async () => (await app.encryption.notInBackup()) === 0);
@@ -18,7 +17,7 @@ const isPaused = (app) => eventually("the pause", () => app.encryption.isBackupP
 
 /** Bea has a phone and a stolen laptop. Both have her recovery key, and a message of Ana's is backed up. */
 async function withStolenLaptop(t) {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, phone, laptop] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
   const key = await phone.encryption.createBackup();
   await laptop.encryption.restoreBackup(key);
@@ -95,7 +94,7 @@ for (const server of ["withholds the statements", "keeps the old header"]) {
 }
 
 test("a session that the removed device had only from the backup is not used again", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, phone] = [await stage.app("ana"), await stage.app("bea")];
   const before = [await ana.say(phone, "before"), await phone.say(ana, "before")];
   await phone.encryption.createBackup();
@@ -116,7 +115,7 @@ async function withWaitingKey(stage) {
 }
 
 test("a device without the recovery key closes recovery at once, and the keys that wait there outlast it", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const { stolen, key, waiting, phone, recovery } = await withWaitingKey(stage);
   await remove(phone, stolen.id);
   const lettersBefore = stage.letters.length;
@@ -138,7 +137,7 @@ test("a device without the recovery key closes recovery at once, and the keys th
 
 for (const isRemoved of [true, false]) {
   test(`the old key opens a waiting message after a new key was made without it, ${isRemoved ? "after" : "without"} a removal`, async (t) => {
-    const stage = await open(t);
+    const stage = await Stage.open(t);
     const { stolen, key, waiting, phone } = await withWaitingKey(stage);
     if (isRemoved) await remove(phone, stolen.id);
     const newKey = await phone.encryption.createBackup();
@@ -151,7 +150,7 @@ for (const isRemoved of [true, false]) {
 }
 
 test("a new key opens the waiting messages even if the device that made it uploads nothing", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const { stolen, key, waiting, phone } = await withWaitingKey(stage);
   await remove(phone, stolen.id);
   await phone.encryption.restoreBackup(key);
@@ -162,14 +161,14 @@ test("a new key opens the waiting messages even if the device that made it uploa
 });
 
 test("a device that uses no backup counts all its keys as not backed up", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const { phone } = await withWaitingKey(stage);
   await reads(phone, await (await stage.app("caro")).say(phone, "after"), "after");
   assert.equal(await phone.encryption.finishBackup(), 1);
 });
 
 test("a device learns at once that another has replaced the key, even if that one had not met it", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const phone = await stage.app("bea");
   const [key, tablet] = [await phone.encryption.createBackup(), await stage.app("bea")];
   stage.isWithheld = (letter) => letter.sender_device_id === tablet.id;
@@ -179,7 +178,7 @@ test("a device learns at once that another has replaced the key, even if that on
 });
 
 test("a session from before the backup ends although its sender never met the removed or the removing device", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, tablet] = [await stage.app("ana"), await stage.app("bea")];
   const before = await ana.say(tablet, "before");
   await reads(tablet, before, "before");
@@ -193,7 +192,7 @@ test("a session from before the backup ends although its sender never met the re
 
 for (const size of ["small", "large"]) {
   test(`a ${size} conversation's session ends if recovery was set up and closed between two messages`, async (t) => {
-    const stage = await open(t);
+    const stage = await Stage.open(t);
     const [ana, phone] = [await stage.app("ana"), await stage.app("bea")];
     const to = size === "small" ? phone : stage.largeGroup("ana", "bea");
     stage.isWithheld = (letter) => letter.user_id === "ana";
@@ -210,7 +209,7 @@ for (const size of ["small", "large"]) {
 }
 
 test("a device without the recovery key pauses a backup for which the server lists no recovery device", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const { stolen, key, phone, recovery } = await withWaitingKey(stage);
   stage.devices.delete(recovery.id);
   stage.refuse = (route) => route === "PUT keys/backup";
@@ -223,7 +222,7 @@ test("a device without the recovery key pauses a backup for which the server lis
 });
 
 test("a new backup under the supplied secret of a paused one is not used", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => secret })];
   await usesBackup(phone);
   await remove(phone, (await stage.app("bea")).id);
@@ -236,7 +235,7 @@ test("a new backup under the supplied secret of a paused one is not used", async
 });
 
 test("a device without the recovery key closes recovery later if the server first refuses that", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const { stolen, phone } = await withWaitingKey(stage);
   stage.refuse = (route) => route === "PUT keys/backup";
   await assert.rejects(remove(phone, stolen.id));
@@ -245,16 +244,6 @@ test("a device without the recovery key closes recovery later if the server firs
   stage.refuse = () => false;
   await stage.app("bea", { profile: phone.profile });
   await eventually("recovery to be closed", () => !stage.recoveryOf("bea"));
-});
-
-test("a cluster that cannot keep the recovery device's queue keeps its header, so no waiting key is lost", async (t) => {
-  const stage = await Stage.open(t, { level: 18 });
-  const { stolen, key, waiting, phone } = await withWaitingKey(stage);
-  const { body } = stage.backups.get("bea");
-  await remove(phone, stolen.id);
-  await phone.encryption.restoreBackup(key);
-  assert.deepEqual([await phone.read(waiting), await phone.encryption.isBackupPaused()], ["waiting", true]);
-  assert.equal(stage.backups.get("bea").body, body);
 });
 
 test("a recovery device that somebody publishes for a paused backup raises the question of a replaced key", async (t) => {
@@ -268,7 +257,7 @@ test("a recovery device that somebody publishes for a paused backup raises the q
 });
 
 test("a large group's sender stops writing for a removed device at once, although nobody has notified it", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, phone, stolen] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
   const group = stage.largeGroup("ana", "bea");
   const before = await ana.say(group, "before");
@@ -282,7 +271,7 @@ test("a large group's sender stops writing for a removed device at once, althoug
 });
 
 test("a large group's sender fetches only the lists that have changed, such as one with a new recovery key", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea"), await stage.app("caro")];
   const [group, fetched] = [stage.largeGroup("ana", "bea", "caro"), new Set()];
   stage.isWithheld = (letter) => letter.user_id === "ana";
@@ -301,7 +290,7 @@ test("a large group's sender fetches only the lists that have changed, such as o
 });
 
 test("after a removal, the backup is paused on all devices until the app replaces its secret", async (t) => {
-  const [stage, secrets] = [await open(t), [randomBytes(32)]];
+  const [stage, secrets] = [await Stage.open(t), [randomBytes(32)]];
   const recoverySecret = ({ replace }) => (replace && secrets.unshift(randomBytes(32)), secrets);
   const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
   await usesBackup(phone);
@@ -349,14 +338,14 @@ test("a removal fails if the server has not paused the backup, but the device's 
 });
 
 test("confirming an earlier recovery key does not erase a newer one", async (t) => {
-  const { encryption } = await (await open(t)).app("bea");
+  const { encryption } = await (await Stage.open(t)).app("bea");
   const [shown, newer] = [await encryption.createRecoveryKey(), await encryption.createRecoveryKey()];
   await encryption.confirmRecoveryKey(shown);
   assert.equal(await encryption.unconfirmedRecoveryKey(), newer);
 });
 
 test("a new recovery key outlasts a restart, and the screens ask for it until it is confirmed", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const killed = await stage.app("bea");
   const key = await keysView(killed.client, killed.encryption).run("create", "", { keepsKey: true });
   await killed.close();
@@ -370,14 +359,14 @@ test("a new recovery key outlasts a restart, and the screens ask for it until it
   await eventually("its end", () => hints().join() === ",signOutKey");
   assert.equal(await phone.encryption.unconfirmedRecoveryKey(), null);
   await keys.run("replace");
-  assert.equal(await keys.unconfirmedKey(), null, "released programs never confirm");
+  assert.equal(await keys.unconfirmedKey(), null, "a program need not confirm");
 });
 
 for (const before of ["no backup", "a backup", "a paused backup"]) {
   for (const restarts of [false, true]) {
     const title = `a new key whose response is lost is used and shown, with ${before} and ${restarts ? "a" : "no"} restart`;
     test(title, async (t) => {
-      const stage = await open(t);
+      const stage = await Stage.open(t);
       const [ana, first, stolen] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
       if (before !== "no backup") await first.encryption.createBackup();
       if (before === "a paused backup") await remove(first, stolen.id);
@@ -405,7 +394,7 @@ for (const before of ["no backup", "a backup", "a paused backup"]) {
 }
 
 test("an unconfirmed key is not shown while its backup is paused, and is erased once that is replaced", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [phone, stolen, tablet] = [await stage.app("bea"), await stage.app("bea"), await stage.app("bea")];
   await phone.encryption.createRecoveryKey();
   await remove(phone, stolen.id);
@@ -417,7 +406,7 @@ test("an unconfirmed key is not shown while its backup is paused, and is erased 
 });
 
 test("no key counts as backed up while the backup is paused and its recovery key is unconfirmed", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   for (const [user, isConfirmed] of Object.entries({ bea: false, carl: true })) {
     const [ana, phone, stolen] = [await stage.app("ana"), await stage.app(user), await stage.app(user)];
     await reads(phone, await ana.say(phone, "before"), "before");
@@ -430,7 +419,7 @@ test("no key counts as backed up while the backup is paused and its recovery key
   }
 });
 
-test("`devices.forget` alone leaves the backup running, as released programs expect", async (t) => {
+test("`devices.forget` alone leaves the backup running", async (t) => {
   const { stage, ana, phone, laptop, key } = await withStolenLaptop(t);
   await phone.devices.forget(laptop.id);
   const event = await ana.say(phone, "after");

@@ -8,7 +8,6 @@ import { encryptionErrorOf, keysView } from "tertulia-client/views";
 
 import { Stage, eventually, verify } from "./support/stage.mjs";
 
-const open = (t) => Stage.open(t, { level: 18 });
 const usesBackup = (app) => eventually("the backup", async () => (await app.encryption.notInBackup()) === 0);
 const errors = (app) => app.told.filter(([name]) => name === "error").map(([, error]) => error.code);
 
@@ -19,7 +18,7 @@ async function deliver(from, to, reader = to) {
 }
 
 test("the old recovery device loses its approval even if the server hides the old backup", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
   await verify(ana, bea);
   await bea.encryption.createBackup();
@@ -36,7 +35,7 @@ test("the old recovery device loses its approval even if the server hides the ol
 
 for (const shown of ["the old backup", "no backup"]) {
   test(`a replaced secret is not used again if the server shows ${shown}`, async (t) => {
-    const [stage, old, next] = [await open(t), randomBytes(32), randomBytes(32)];
+    const [stage, old, next] = [await Stage.open(t), randomBytes(32), randomBytes(32)];
     const phone = await stage.app("bea", { recoverySecret: ({ replace }) => (replace ? next : old) });
     await usesBackup(phone);
     const [ana, laptop] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => old })];
@@ -56,7 +55,7 @@ for (const shown of ["the old backup", "no backup"]) {
 }
 
 test("a failed secret replacement leaves the backup unchanged, even if the app's secret has changed", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const recoverySecret = ({ replace }) => (replace ? Promise.reject(new Error("down")) : randomBytes(32));
   const app = await stage.app("bea", { recoverySecret });
   await usesBackup(app);
@@ -66,7 +65,7 @@ test("a failed secret replacement leaves the backup unchanged, even if the app's
 });
 
 test("a user keeps their recovery key until the app replaces it by its own secret", async (t) => {
-  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [stage, secret] = [await Stage.open(t), randomBytes(32)];
   const stateOf = (app) => keysView(app.client, app.encryption).reload();
   const key = await (await stage.app("bea")).encryption.createBackup();
   const phone = await stage.app("bea", { recoverySecret: () => secret });
@@ -81,7 +80,7 @@ test("a user keeps their recovery key until the app replaces it by its own secre
 });
 
 test("the screens do not report a restore with a replaced key as a success", async (t) => {
-  const stage = await open(t);
+  const stage = await Stage.open(t);
   const [first, next] = [await stage.app("bea"), await stage.app("bea")];
   const [old, key] = [await first.encryption.createBackup(), await first.encryption.createBackup()];
   const restore = (typed) => keysView(next.client, next.encryption).run("restore", typed).catch(encryptionErrorOf);

@@ -207,6 +207,11 @@ test("an undecryptable message starts no timer until the user skips it, and is n
   phone.client.markRead();
   assert.equal(chat.unread, 2);
   phone.client.reading.markAll(chat);
+  const report = await eventually(
+    "the report",
+    () => stage.server.heardOf("conversation:keep").at(-1)?.data.unreadable,
+  );
+  ana.with(phone).applyKept({ version: 1, unreadable: [report] });
   ana.with(phone).applyReceipt({ user_id: "bea", delivered_seq: later.seq, read_seq: later.seq });
   const shown = ana.client.timeline(ana.with(phone)).flatMap((it) => it.progress ?? []);
   assert.deepEqual(shown, ["delivered", "read"]);

@@ -1,21 +1,10 @@
 // A new team on the cluster at TERTULIA_URL, whose app owns the names.
 
 import { randomUUID } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { User, unique } from "./stage.mjs";
 
 const app = Object.assign(new User(), { account: { token: process.env.TERTULIA_API_KEY } });
-
-// A new cluster reaches the level that has teams within seconds.
-for (const endMs = Date.now() + 60_000; ; await sleep(200)) {
-  try {
-    await app.call("PATCH", "/v1/app/users/01ARZ3NDEKTSV4RRFFQ69G5FAV", { name: "Bot", teamless: true });
-    break;
-  } catch (error) {
-    if (Date.now() > endMs) throw error;
-  }
-}
 
 /** Appends an event as the back end. */
 export const append = (path, body, method = "POST") =>

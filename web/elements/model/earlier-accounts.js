@@ -17,7 +17,7 @@ function userOf(/** @type {string} */ key) {
 export function dropTabCaches(/** @type {string | undefined} */ exceptUserId) {
   const kept = exceptUserId && internalUserId(exceptUserId);
   for (const key of Object.keys(tabStorage))
-    if (KEY.test(key) && !key.startsWith("tertulia.draft.") && KEY.exec(key)?.[2] !== kept) tabStorage.removeItem(key);
+    if (KEY.test(key) && KEY.exec(key)?.[2] !== kept) tabStorage.removeItem(key);
 }
 
 /**

@@ -277,6 +277,10 @@ class Provider {
     session.onClose(
       client.on("stopped", (_, ban) => changed(ban)),
       client.on("connection", (state) => state === "online" && changed()),
+      client.on("connection", () => {
+        const error = client.connectionError;
+        if (error) this.#report({ code: error.code, message: error.message });
+      }),
       client.on("change", () => client.stoppedBy === "signed_out" && this.status === "ready" && changed()),
       notifyOfMessages(client, (place) => [...this.#consumers].some((it) => it.open(place))),
     );

@@ -10,7 +10,6 @@ import { t } from "../words/texts.js";
 import { warnOfLostFiles } from "./draft-files.js";
 import { forgetAccount, rememberAccount } from "./last-account.js";
 import { browserStorage, isPersistent, tabStorage } from "./storage.js";
-import { forgetTabDrafts } from "./tab-drafts.js";
 import { fetchToken, tokenProblem } from "./tokens.js";
 
 /** @typedef {import("../options.js").Options} Options */
@@ -121,7 +120,6 @@ export class Session {
   /** Removes the user's data from this browser. Resolves with whether keys are lost that the backup did not have yet. */
   async wipe() {
     const { client } = this;
-    forgetTabDrafts(client);
     // Send what was written a moment ago before wiping.
     if (client.state === "online") await client.background({ timeoutMs: LAST_SEND_MS });
     // The server must forget a device with keys, or others would go on encrypting for it.

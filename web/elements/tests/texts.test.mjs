@@ -44,7 +44,8 @@ test("an app's texts replace the built-in ones, unless they are missing or inval
     back: null,
     members: "{count",
     errors: "no",
-    web: { latest: "Neueste", pins: "Angeheftet" },
+    pins: "Angeheftet",
+    web: { latest: "Neueste" },
   });
   assert.deepEqual(
     [t.send, t.back, t.web.latest, t.pins, t.web.hide, t.errors.too_large],

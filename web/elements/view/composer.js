@@ -3,7 +3,6 @@
 import { describeFile } from "../model/describe-file.js";
 import { infoOf } from "../model/rights.js";
 import { offersEncryption } from "../model/session.js";
-import { takeTabDraft } from "../model/tab-drafts.js";
 import { featuresOff } from "../options.js";
 import {
   LinkDraft,
@@ -166,8 +165,6 @@ export class Composer {
       this.#view.subscribe(() => this.#drawDraft()),
     );
     addEventListener("pagehide", this.#view.save, { capture: true, signal });
-    const earlier = takeTabDraft(app.client, conversation, options.thread);
-    if (earlier) this.#view.actions.setText(earlier);
   }
 
   /** @returns {import("../options.js").ChatComposer} what the app's code gets */

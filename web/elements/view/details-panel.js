@@ -200,7 +200,6 @@ function rulesSection({ client }, group) {
     redraw(pace, times, () =>
       times.map((value) => h("option", { value }, value > 0 ? words.format.duration(value) : t.off)),
     );
-    element.hidden = !client.features.hasAppRules;
     openRow.hidden = !mayOpenGroup(client, infoOf(client, group));
     pastRow.hidden = group.isRoom;
     past.disabled = pace.disabled = !group.mayAs("admin") || !infoOf(client, group).may.change;

@@ -56,12 +56,7 @@ export function membersSection(app, group) {
     (/** @type {Member} */ it) => it.user_id,
     (it) => row(app, group, it.user_id, () => online.includes(it.user_id)),
   );
-  const mayAsk = () =>
-    client.features.hasAppRules &&
-    client.state === "online" &&
-    group.kind === "group" &&
-    group.exists &&
-    group.isActive;
+  const mayAsk = () => client.state === "online" && group.kind === "group" && group.exists && group.isActive;
   const askWhoIsOnline = async () => {
     wasAsked = mayAsk();
     online = wasAsked ? await client.presence.in(group).catch(() => []) : [];

@@ -187,8 +187,7 @@ export function blockItem(client, userId) {
 function askToBan({ app: { client }, conversation }, userId) {
   const question = { title: words.banTitle(isolated(nameOf(client, userId))), text: t.roomBanHint, action: t.ban };
   const removes = h("input", { type: "checkbox", role: "switch", class: "switch", testid: "ban-removes" });
-  const more =
-    client.features.hasReactionRules && !conversation.settings.keeps_record && setting(t.removeMessages, removes);
+  const more = !conversation.settings.keeps_record && setting(t.removeMessages, removes);
   confirmed({ ...question, more }, () =>
     attempt(client.groups.ban(conversation, [userId], { removeMessages: removes.checked })),
   );

@@ -26,11 +26,9 @@ export const format = (text, values) => words.fill(text, values);
  */
 export async function setLanguage(locale, given) {
   const spanish = /^es\b/.test(locale) && (await import("./spanish.js").catch(console.warn));
-  // Translations for 0.4.0 have the text `pins` under `web`.
-  const translation = { pins: Object(given?.web).pins, ...given };
   currentLocale = locale;
   textLanguage = spanish || given ? locale : "en";
-  const options = { locale, language: textLanguage, translation, content: contentRules };
+  const options = { locale, language: textLanguage, translation: given, content: contentRules };
   words = wordsOf(spanish ? spanish.SPANISH : english, options);
   t = words.texts;
 }

@@ -10,7 +10,7 @@ from typing import Any, Literal, cast
 from urllib.parse import quote
 
 from .api import Api, Fields, acting, conversation_path, members_path, message_path, texts, user_path
-from .errors import BadRequestError, TertuliaError
+from .errors import TertuliaError
 from .feed import FeedRecord, read_feed
 from .ids import TeamId, UserId, segment, team_segment, user_segment, user_text
 from .streams import Stream, StreamWriter, temp_id_of
@@ -148,24 +148,13 @@ class ConversationCalls(Api):
         def current() -> dict[str, Any]:
             return {"temp_id": temp_id_of(first_id, writer.part), **(further if writer.part else fields)}
 
-        def formatted(request: Callable[[Fields], object]) -> None:
-            nonlocal markdown
-            try:
-                request({"markdown": markdown or None})
-            except BadRequestError as error:
-                # Routers before 0.5.0 reject `markdown`, so retry without it.
-                if "unknown field `markdown`" not in error.detail:
-                    raise
-                markdown = False
-                request({})
-
         def append(offset: int, text: str) -> None:
             head = {name: current().get(name) for name in ("temp_id", "thread", "if_last_message_no")}
-            formatted(lambda flag: self._call("POST", path, sender, {**head, **flag, "offset": offset, "text": text}))
+            self._call("POST", path, sender, {**head, "markdown": markdown or None, "offset": offset, "text": text})
 
         def send(content: str | None) -> None:
             message = {"conversation_id": conversation_id, "as_user": as_user, **current()}
-            formatted(lambda flag: sent.append(self.send(content, **message, **flag)))
+            sent.append(self.send(content, **message, markdown=markdown or None))
 
         def cancel() -> None:
             # A `temp_id` of only dots cannot be a path segment, so its stream is left to expire.

@@ -1,7 +1,5 @@
 """The JSON objects in responses. They are plain dicts, so fields of later servers pass through."""
 
-from typing import TypedDict
-
 from . import _generated as schemas
 
 Attachment = schemas.FileAttachment
@@ -12,6 +10,7 @@ Conversation = schemas.ConversationInfo
 ConversationRow = schemas.ConversationRow
 ConversationSummary = schemas.ConversationSummary
 Device = schemas.Device
+Erasure = schemas.Erasure
 Event = schemas.Event
 ExportPart = schemas.UserExportPart
 HistoryPage = schemas.HistoryPage
@@ -22,17 +21,5 @@ Session = schemas.ListedSession
 Settings = schemas.ConversationSettings
 User = schemas.AppUser
 UserExport = schemas.UserExport
+UserMerge = schemas.UserMerge
 UserReactions = schemas.UserReactions
-
-
-# The server never sends this key for an erasure or a merge. It stays so that existing programs pass their type checks.
-class _Expiry(TypedDict, total=False):
-    expires_at_ms: int
-
-
-class Erasure(schemas.Erasure, _Expiry):
-    pass
-
-
-class UserMerge(schemas.UserMerge, _Expiry):
-    pass

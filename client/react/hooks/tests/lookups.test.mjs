@@ -5,7 +5,7 @@ import { nodeSqlite, sqliteStorage } from "tertulia-client/sqlite";
 import { useConversation, useFile, useMembers, usePeopleSearch, usePresence, useSearch } from "tertulia-react";
 
 import Database from "../../../../tests/sqlite/index.cjs";
-import { ANA, BRUNO, CONVERSATION, DIRECT, ME, hook, ok, stage, until } from "./stage.mjs";
+import { ANA, BRUNO, CONVERSATION, DIRECT, ME, hook, profiles, ok, stage, until } from "./stage.mjs";
 
 test("search pages on the server, drops what is deleted, and uses the device offline", async (t) => {
   const { server, open, connect, answers } = await stage(t);
@@ -54,6 +54,7 @@ test("the hooks list members and people, and update on presence and block change
     { user_id: ME, name: "somebody", role: "owner" },
   ];
   answers["profile:get"] = answers["search:people"] = () => ok({ users });
+  answers["profile:sync"] = profiles(users);
   answers["conversation:get"] = () => ok({ role: "owner" });
   answers["conversation:members"] = () => ok({ members: users });
   const { client } = await showing("one");

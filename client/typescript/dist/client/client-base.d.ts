@@ -7,6 +7,11 @@ export class ClientBase {
     get state(): import("./connection.js").ConnectionState;
     /** Why the client has stopped reconnecting, as in the event `stopped`; otherwise `null`. */
     get stoppedBy(): string | null;
+    /**
+     * An error with the code `server_outdated` while the server is too old for this client; otherwise `null`. The client
+     * stays offline, keeps its outbox, and tries again until the server is upgraded.
+     */
+    get connectionError(): import("../errors.js").CommandError | null;
     /** Milliseconds until the next attempt to connect; `null` if none is scheduled. */
     get retryInMs(): number | null;
     get isInBackground(): boolean;

@@ -40,7 +40,7 @@ export class Client extends ClientBase {
     schedule: Schedule;
     /** Search on the server, and on the device. */
     search: Search;
-    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
+    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.createsEncrypted`. */
     features: import("./features.js").Features;
     signals: Signals;
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */

@@ -1,6 +1,8 @@
 export class Connection {
     /** @param {ConnectionParts} parts */
     constructor(parts: ConnectionParts);
+    /** @type {CommandError | null} set from a `welcome` of a server that is too old, until one of a server that is not */
+    error: CommandError | null;
     get state(): ConnectionState;
     get isOnline(): boolean;
     get token(): string | null;
@@ -23,7 +25,7 @@ export class Connection {
      * @returns {Promise<any>}
      */
     request(type: string, data?: object, heard?: (reply: any) => void): Promise<any>;
-    /** Sends a command that may be lost. A router before 0.4 replies all the same, without an id. */
+    /** Sends a command that may be lost. */
     sendWithoutReply(type: string, data: object): void;
     #private;
 }

@@ -33,8 +33,6 @@ export class Core {
     push: import("../push/push.js").Push | undefined;
     /** @type {import("../rooms/client-rooms.js").ClientRooms | undefined} */
     rooms: import("../rooms/client-rooms.js").ClientRooms | undefined;
-    /** The cluster's, as the last welcome said. */
-    level: number;
     /** @type {Streams} */
     streams: Streams;
     /** @type {Background} */

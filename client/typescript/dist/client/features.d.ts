@@ -4,25 +4,11 @@ export class Features {
      * @param {import("../storage/store.js").Store | null} store
      */
     constructor(userKey: string, store: import("../storage/store.js").Store | null);
-    /**
-     * Whether the cluster supports clearing, previews, signals, streams, conditional sends, and lists of who reacted and
-     * who is online.
-     */
-    hasAppRules: boolean;
     /** Whether users may start direct conversations. */
     opensDirect: boolean;
     createsGroups: boolean;
     /** Whether users may create groups with the setting `encrypted`. */
     createsEncrypted: boolean;
-    /** Whether conversations have the settings `encryption` and `encryption_on`. */
-    hasEncryptionPolicy: boolean;
-    /**
-     * Whether the server enforces the rules of reactions and polls, lets admins remove what others wrote, and sends a
-     * room's pins.
-     */
-    hasReactionRules: boolean;
-    /** Whether a grant is enough to follow a room. */
-    followsByGrant: boolean;
     /**
      * @type {import("../protocol.js").EncryptionPolicy} the default policy, for conversations that have none of their own
      */
@@ -35,8 +21,5 @@ export class Features {
     browsesGroups: boolean;
     load(): Promise<void>;
     welcomed(welcome: import("../protocol.js").Welcome): void;
-    upgraded(level: number): void;
-    /** Throws unless `hasAppRules`. */
-    require(what: string): void;
     #private;
 }

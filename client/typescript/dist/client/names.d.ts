@@ -4,17 +4,16 @@ export class Names {
      * @param {{ me?: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
      *   conversations: import("./conversations.js").Conversations,
      *   store: import("../storage/store.js").Store, changed: () => void,
-     *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">, hasVersions?: () => boolean,
+     *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">,
      *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
      */
-    constructor(userKey: string, { me, connection, conversations, store, changed, screen, hasVersions, inRooms }: {
+    constructor(userKey: string, { me, connection, conversations, store, changed, screen, inRooms }: {
         me?: string;
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
         conversations: import("./conversations.js").Conversations;
         store: import("../storage/store.js").Store;
         changed: () => void;
         screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">;
-        hasVersions?: () => boolean;
         inRooms?: (userId: string) => Profile | undefined;
     });
     /** Whether the last attempt to connect has failed. */

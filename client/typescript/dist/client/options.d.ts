@@ -36,11 +36,10 @@
  * @typedef {object} EncryptionHost
  * @property {string} url
  * @property {() => string | null} token that of the connection
- * @property {() => number} [level] the cluster's
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
- * @property {{ isReporting?: boolean, by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
+ * @property {{ by(message: Event): string[], sentAgain(message: Event, readers: string[]): Promise<void> }} [unreadable] who
  *   cannot read the user's messages, with what the server has of that
  */
 /**
@@ -65,12 +64,11 @@
  * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
  * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
  * @property {(event: Event) => boolean} [lacksKey] whether this device cannot decrypt a message
- * @property {(event: Event) => boolean} [isUnreadable] whether any member cannot read this message of the user's
- * @property {(event: Event) => string[]} [unreadableBy] in its place: those members, as far as the exchange of keys shows
+ * @property {(event: Event) => string[]} [unreadableBy] the members who cannot read this message of the user's, as far as the
+ *   exchange of keys shows
  * @property {(messages: Event[]) => Promise<Event[]>} [lackingKeys] those that it cannot decrypt, once the keys that wait at the
  *   server have been tried
  * @property {(event: Event) => boolean} [isOlderThanDevice] then its sender will not give this device the key
- * @property {() => void} [upgraded] the cluster's level has risen
  * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has
  *   a backup that this device has not opened. A promise means: not known until it resolves
  * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
@@ -92,7 +90,7 @@
  * }} ClientEvents
  *
  * - `change`: anything that is shown may have changed; once for all changes of one turn.
- * - `connection`: the state has changed.
+ * - `connection`: the state has changed. If the server is too old, `connectionError` says so.
  * - `message`: somebody else's message has arrived, live or while one was away.
  * - `acked`, `failed`: what became of something in the outbox.
  * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.
@@ -204,10 +202,6 @@ export type EncryptionHost = {
      * that of the connection
      */
     token: () => string | null;
-    /**
-     * the cluster's
-     */
-    level?: (() => number) | undefined;
     changed: () => void;
     /**
      * without retries
@@ -222,7 +216,6 @@ export type EncryptionHost = {
      * cannot read the user's messages, with what the server has of that
      */
     unreadable?: {
-        isReporting?: boolean;
         by(message: Event): string[];
         sentAgain(message: Event, readers: string[]): Promise<void>;
     } | undefined;
@@ -291,11 +284,8 @@ export type EncryptionHook = {
      */
     lacksKey?: ((event: Event) => boolean) | undefined;
     /**
-     * whether any member cannot read this message of the user's
-     */
-    isUnreadable?: ((event: Event) => boolean) | undefined;
-    /**
-     * in its place: those members, as far as the exchange of keys shows
+     * the members who cannot read this message of the user's, as far as the
+     * exchange of keys shows
      */
     unreadableBy?: ((event: Event) => string[]) | undefined;
     /**
@@ -307,10 +297,6 @@ export type EncryptionHook = {
      * then its sender will not give this device the key
      */
     isOlderThanDevice?: ((event: Event) => boolean) | undefined;
-    /**
-     * the cluster's level has risen
-     */
-    upgraded?: (() => void) | undefined;
     /**
      * whether a message lacks its key, and the user has
      * a backup that this device has not opened. A promise means: not known until it resolves
@@ -324,7 +310,7 @@ export type EncryptionHook = {
 };
 /**
  * - `change`: anything that is shown may have changed; once for all changes of one turn.
- * - `connection`: the state has changed.
+ * - `connection`: the state has changed. If the server is too old, `connectionError` says so.
  * - `message`: somebody else's message has arrived, live or while one was away.
  * - `acked`, `failed`: what became of something in the outbox.
  * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.

@@ -3,8 +3,8 @@
 /** @import * as schemas from "../schemas.generated.js" */
 /** @typedef {Omit<schemas.ScheduledMessage, "message"> & { message: Content & { temp_id: string } }} ScheduledMessage */
 export class Schedule {
-    /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">} core */
-    constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">);
+    /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "plaintext">} core */
+    constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "plaintext">);
     /**
      * Resolves with its `temp_id`. With that of a scheduled message, it changes that one.
      * @param {Conversation} conversation

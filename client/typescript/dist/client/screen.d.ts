@@ -1,16 +1,14 @@
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
-/** The cluster level that introduced `conversation:previews` and `profile:sync`. */
-export const SCREENS_LEVEL: 19;
 export class Screen {
     /**
      * @param {import("./core.js").Core} core
-     * @param {boolean} isWanted
+     * @param {boolean} isActive
      */
-    constructor(core: import("./core.js").Core, isWanted: boolean);
+    constructor(core: import("./core.js").Core, isActive: boolean);
+    /** Whether only what is on screen is fetched. */
+    isActive: boolean;
     /** True during `peek`, when reading a value does not count as showing it. */
     isPeeking: boolean;
-    /** Whether only what is on screen is fetched. An older cluster sends all previews with their rows. */
-    get isActive(): boolean;
     /**
      * Reports the rows that a list shows now, replacing its last report. Report no rows when the list is removed.
      * @param {object} list any object that stands for the list

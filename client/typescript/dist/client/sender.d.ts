@@ -10,7 +10,6 @@
  * @property {() => void} changed
  * @property {(conversationId: string) => number | undefined} [newestSeq]
  * @property {(conversationId: string) => number | undefined} [readSeq] how far the user has read
- * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 export class Sender {
@@ -57,10 +56,6 @@ export type SenderParts = {
      * how far the user has read
      */
     readSeq?: ((conversationId: string) => number | undefined) | undefined;
-    /**
-     * the cluster's
-     */
-    level?: (() => number) | undefined;
     /**
      * whether it may be in slow mode
      */

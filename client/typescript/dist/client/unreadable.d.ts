@@ -5,8 +5,6 @@ export class UnreadableReports {
      */
     constructor(core: import("./core.js").Core, userKey: string);
     load(): Promise<void>;
-    /** Whether the server keeps reports. */
-    get isReporting(): boolean;
     /** The highest read mark that may be sent to the server now. */
     sendableSeq({ id, readSeq }: Conversation, seq?: number): number;
     /** Holds the read mark back if moving it to `seq` may pass an unreadable message. Call it before the mark moves. */

@@ -10,16 +10,11 @@ export function isThumbHash(hash: unknown): hash is string;
  */
 export function attachmentsOf({ attachments, placeholders, media }: Content): Content["attachments"];
 /**
- * Converts a command's data for a cluster of this level. An encrypted message loses the details that would reveal its
- * content.
+ * Converts a command's data to the protocol's form. An encrypted message loses the details that would reveal its content.
  * @template {Content} Data
  * @param {Data} data
- * @param {number} level
  * @returns {Data}
  */
-export function forWire<Data extends Content>(data: Data, level: number): Data;
-/** @typedef {import("../protocol.js").Content & import("../protocol.js").WithPayload} Content */
-/** The cluster level that has placeholders, push providers and time zones. */
-export const MOBILE_LEVEL: 9;
+export function forWire<Data extends Content>(data: Data): Data;
 export function customOf({ custom, payload }: Content): import("../schemas.generated.js").Custom | undefined;
 export type Content = import("../protocol.js").Content & import("../protocol.js").WithPayload;

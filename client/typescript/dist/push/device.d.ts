@@ -1,3 +1,4 @@
+/** @import { CommandError } from "../errors.js" */
 /**
  * The fields of `POST /v1/devices/register`.
  * @typedef {object} Registration
@@ -62,4 +63,4 @@ export type Registration = {
      */
     shared?: boolean | undefined;
 };
-import { CommandError } from "../errors.js";
+import type { CommandError } from "../errors.js";

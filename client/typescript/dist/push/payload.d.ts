@@ -13,7 +13,7 @@ export type PushData = {
     type: "message" | "withdraw";
     conversationId: string;
     /**
-     * the recipient. Older clusters do not name it
+     * the recipient
      */
     userId?: string | undefined;
     /**

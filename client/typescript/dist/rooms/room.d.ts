@@ -1,6 +1,3 @@
-/** @import { Content, Event, StreamDelta } from "../protocol.js" */
-/** @import { RoomEvents, RoomFeed } from "./feed.js" */
-export const ROOMS_LEVEL: 18;
 export class Room {
     /**
      * @param {RoomFeed} feed

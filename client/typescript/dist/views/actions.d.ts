@@ -58,12 +58,11 @@ export function mayForward(client: Client, message: MessageItem, to: Conversatio
 export function readBy(client: Client, { members, kept }: Conversation, { mine, event, unreadableBy }: MessageItem): string[];
 /**
  * Which of a person's reactions the user can take away with `client.removeReaction`. Votes are not offered.
- * @param {Client} client
  * @param {Pick<ConversationInfo, "may">} chat
  * @param {import("../index.js").Event} message
  * @param {string[]} emojis
  */
-export function removableReactions(client: Client, { may }: Pick<ConversationInfo, "may">, { poll }: import("../index.js").Event, emojis: string[]): string[];
+export function removableReactions({ may }: Pick<ConversationInfo, "may">, { poll }: import("../index.js").Event, emojis: string[]): string[];
 /**
  * Adds a reaction, or takes back the user's own.
  * @param {Client} client

@@ -38,6 +38,14 @@ export class ClientBase {
     return this.#core.stoppedBy;
   }
 
+  /**
+   * An error with the code `server_outdated` while the server is too old for this client; otherwise `null`. The client
+   * stays offline, keeps its outbox, and tries again until the server is upgraded.
+   */
+  get connectionError() {
+    return this.#core.connection.error;
+  }
+
   /** Milliseconds until the next attempt to connect; `null` if none is scheduled. */
   get retryInMs() {
     return this.#core.connection.retryInMs;

@@ -65,7 +65,6 @@ export class Client extends ClientBase {
     core.encryption = options.encryption?.attach(client, {
       url: options.url,
       token: () => core.connection.token,
-      level: () => core.level,
       changed: () => core.changed(),
       request: (type, data) => core.connection.request(type, data),
       texts: core.archive?.texts,
@@ -103,7 +102,7 @@ export class Client extends ClientBase {
     this.schedule = new Schedule(core);
     /** Search on the server, and on the device. */
     this.search = new Search(core);
-    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
+    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.createsEncrypted`. */
     this.features = core.features;
     this.signals = new Signals(core);
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
@@ -195,7 +194,7 @@ export class Client extends ClientBase {
    * @param {number | null} [unreadFromNo] the `message_no` after which the unread line goes; as `show` set it if left out
    */
   timeline(conversation, dayOf = utcDayOf, unreadFromNo = undefined) {
-    const isUnreadable = (/** @type {Event} */ event) => this.#core.unreadable.by(event).length > 0 || this.#core.encryption?.isUnreadable?.(event);
+    const isUnreadable = (/** @type {Event} */ event) => this.#core.unreadable.by(event).length > 0;
     const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, unreadFromNo, isUnreadable };
     return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), options));
   }
@@ -472,7 +471,6 @@ export class Client extends ClientBase {
 
   /** Removes the history so far from all of this user's devices, for good. The other members keep it. */
   async clear(/** @type {Conversation} */ conversation) {
-    this.features.require("clearing");
     if (conversation.exists) await this.keep(conversation, { cleared_seq: Math.max(conversation.goneSeq, conversation.log.knownSeq) });
   }
 

@@ -30,6 +30,8 @@ import { Timers } from "./timers.js";
 /** @typedef {{ id?: number, type?: string, data?: any, error?: Refusal }} Envelope */
 
 const SUBPROTOCOL = "tertulia.v1.json";
+/** The lowest level of a cluster that this client works with, and the first release that has it. */
+const OLDEST = { level: 19, release: "0.6.0" };
 /** To get a token may take asking a person's device. */
 const TOKEN_TIMEOUT_MS = 30_000;
 const OPEN_TIMEOUT_MS = 8_000;
@@ -85,6 +87,8 @@ export class Connection {
   /** Counts attempts, so that what belongs to an earlier one is known. */
   #generation = 0;
   #framesReceived = 0;
+  /** @type {CommandError | null} set from a `welcome` of a server that is too old, until one of a server that is not */
+  error = null;
 
   /** @param {ConnectionParts} parts */
   constructor(parts) {
@@ -174,7 +178,7 @@ export class Connection {
     });
   }
 
-  /** Sends a command that may be lost. A router before 0.4 replies all the same, without an id. */
+  /** Sends a command that may be lost. */
   sendWithoutReply(/** @type {string} */ type, /** @type {object} */ data) {
     if (this.isOnline) this.#send(JSON.stringify({ type, data, no_reply: true }));
   }
@@ -318,6 +322,8 @@ export class Connection {
   }
 
   #welcomed(/** @type {Welcome} */ welcome) {
+    if ((welcome.level ?? 0) < OLDEST.level) return this.#awaitUpgrade();
+    this.error = null;
     this.#timers.clear("open");
     this.#attempt = this.#tokensRefused = 0;
     this.#refused = null;
@@ -330,6 +336,16 @@ export class Connection {
     this.#armPing();
     this.#armRenewal(welcome.token_expires_in_ms ?? 0);
     this.#parts.state(this.#state);
+  }
+
+  /** Sends nothing to this server, and keeps reconnecting, so that the client goes on once the server is upgraded. */
+  #awaitUpgrade() {
+    if (!this.error) {
+      const message = `the server is too old: it must be upgraded to ${OLDEST.release} or later, and run at level ${OLDEST.level} or above`;
+      this.error = failure("server_outdated", message, true);
+      report("connect", this.error);
+    }
+    this.#lost();
   }
 
   #armRenewal(/** @type {number} */ expiresInMs) {

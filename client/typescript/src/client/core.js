@@ -38,7 +38,7 @@ import { Previews } from "./previews.js";
 import { applyPush, arrived, took } from "./pushes.js";
 import { Reading } from "./reading.js";
 import { Rest } from "./rest.js";
-import { SCREENS_LEVEL, Screen } from "./screen.js";
+import { Screen } from "./screen.js";
 import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
@@ -81,8 +81,6 @@ export class Core {
   push;
   /** @type {import("../rooms/client-rooms.js").ClientRooms | undefined} */
   rooms;
-  /** The cluster's, as the last welcome said. */
-  level = 0;
   /** @type {Streams} */
   streams = new Streams(this);
   /** @type {Background} */
@@ -184,7 +182,7 @@ export class Core {
     this.inbox = new Inbox({
       connection,
       row: (row) => this.intake.row(row),
-      wantsPreviews: () => Boolean(options.previews) && this.features.hasAppRules && !this.screen.isActive,
+      wantsPreviews: () => Boolean(options.previews) && !this.screen.isActive,
       first: () => this.previews.loadNewest(),
       reset: () => this.#reset(),
       page: (rev) => {
@@ -203,7 +201,6 @@ export class Core {
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
     this.names = new Names(key, {
       ...{ me, connection, conversations, store, changed, screen: this.screen },
-      hasVersions: () => this.level >= SCREENS_LEVEL,
       inRooms: (id) => this.rooms?.profileOf(id),
     });
     this.marker = new Marker({
@@ -230,7 +227,7 @@ export class Core {
         if (item.replaces && !(await settleReplacement(this, item))) return item.data;
         await checkLateVote(connection, item);
         // It would begin a conversation again that was deleted meanwhile.
-        const mayReopen = this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId);
+        const mayReopen = item.afterSeq && isDirectId(item.conversationId);
         // The conversation may require encryption by now.
         const isPlain = this.encryption && item.data.content && !item.data.encrypts;
         if (mayReopen || isPlain) await this.inbox.caughtUp();
@@ -239,12 +236,11 @@ export class Core {
         return this.encryption?.sending(item, data) ?? data;
       },
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
-      level: () => this.level,
       newestSeq: (id) => conversations.get(id)?.log.knownSeq,
       readSeq: (id) => unreadable.sendableSeq(conversations.ensure(id)),
       mayBeSlow: (id) => {
         const it = conversations.get(id);
-        return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0 || it.follows);
+        return !isDirectId(id) && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0 || it.follows);
       },
       acked: (event, item) => {
         this.intake.take(event);
@@ -261,7 +257,7 @@ export class Core {
       changed,
       isShown: (conversation) => conversation === this.shown,
       isListed: (conversation) => this.screen.hasPreview(conversation) && !this.previews.isPending(conversation),
-      isCounted: (conversation) => Boolean(options.previews) && this.features.hasAppRules && !this.previews.isPending(conversation),
+      isCounted: (conversation) => Boolean(options.previews) && !this.previews.isPending(conversation),
     });
     this.intake = new Intake({
       me,
@@ -484,7 +480,6 @@ export class Core {
     if (this.rooms?.isVisitor) return null;
     if (welcome.user.user_id !== this.userId) return "wrong_user";
     this.learnUser(welcome.user);
-    this.level = welcome.level ?? 0;
     this.features.welcomed(welcome);
     this.sender.flushAll();
     this.previews.welcomed();

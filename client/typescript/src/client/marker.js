@@ -101,7 +101,7 @@ export class Marker {
   }
 
   #sendIdle() {
-    // A router before 0.4 does not know the command, and the next connection sends it again.
+    // If it is lost, the next connection sends it again.
     this.#connection.request("session:idle", { idle: this.#isIdle }).catch(() => {});
   }
 

@@ -1,5 +1,5 @@
 // Profiles of users: stored on this device. The server does not push changes, so those in use are checked on each
-// connection, and every few minutes. From level 19 on, the server sends only those that have changed.
+// connection, and every few minutes. The server sends only those that have changed.
 
 import { APP_ID } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
@@ -24,7 +24,6 @@ export class Names {
   #inRooms;
   #me;
   #screen;
-  #hasVersions;
   #key;
   /** @type {Map<string, Profile>} the oldest first */
   #known = new Map();
@@ -49,13 +48,12 @@ export class Names {
    * @param {{ me?: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
    *   conversations: import("./conversations.js").Conversations,
    *   store: import("../storage/store.js").Store, changed: () => void,
-   *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">, hasVersions?: () => boolean,
+   *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">,
    *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
    */
-  constructor(userKey, { me, connection, conversations, store, changed, screen, hasVersions, inRooms }) {
+  constructor(userKey, { me, connection, conversations, store, changed, screen, inRooms }) {
     this.#me = me;
     this.#screen = screen;
-    this.#hasVersions = hasVersions;
     this.#inRooms = inRooms;
     this.#conversations = conversations;
     this.#connection = connection;
@@ -142,7 +140,6 @@ export class Names {
     const peers = new Set(this.#conversations.all.map((it) => it.peerId));
     const all = [...this.#known.values()];
     const kept = [...all.filter((it) => !peers.has(it.user_id)), ...all.filter((it) => peers.has(it.user_id))].slice(-KEPT_MAX);
-    // Earlier versions read the first two of each entry.
     const entries = kept.map(({ user_id, name = "", avatar_url: url, merged_into, custom, app_data, bot, disabled, external }) => {
       const avatar_url = url && url.length <= KEPT_URL_MAX ? url : undefined;
       // A profile that is stored in part must be fetched whole.
@@ -204,18 +201,13 @@ export class Names {
 
   async #request(/** @type {string[]} */ ids) {
     try {
-      await (this.#hasVersions?.() ? this.#sync(ids) : this.#fetch(ids));
+      await this.#sync(ids);
     } catch (error) {
       report("profiles", error);
       if (this.#connection.isOnline) for (const id of ids) this.#nameless.add(id);
     }
     this.#changed();
     this.#ask();
-  }
-
-  async #fetch(/** @type {string[]} */ ids) {
-    const { users } = await patiently(() => this.#connection.request("profile:get", { user_ids: ids }));
-    for (const id of ids) this.learn(users.find((/** @type {Profile} */ it) => it.user_id === id) ?? { user_id: id });
   }
 
   /** For each user, a group in which this device has seen them. */

@@ -24,15 +24,8 @@ export function applyPush(core, type, data) {
   else if (type === "block:changed") core.blocks.apply(data);
   else if (type === "conversation:kept") applyKept(core, data);
   else if (type === "keys:waiting") core.encryption?.keysWaiting(data.device_id);
-  else if (type === "upgraded") upgrade(core, data.level);
   else if (type === "resync") resync(core, data.reason);
   core.changed();
-}
-
-function upgrade(/** @type {Core} */ core, /** @type {number} */ level) {
-  core.level = level;
-  core.features.upgraded(level);
-  core.encryption?.upgraded?.();
 }
 
 export function took(/** @type {Core} */ core, /** @type {Event} */ event) {

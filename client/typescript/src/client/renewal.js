@@ -1,5 +1,5 @@
-// Renews a session's token before it expires. If that fails, or the server is too old for it, the session ends with its
-// token and the connection reconnects.
+// Renews a session's token before it expires. If that fails, the session ends with its token and the connection
+// reconnects.
 
 import { monotonicMs } from "../environment.js";
 import { report } from "./patience.js";

@@ -12,7 +12,7 @@ import { patiently } from "./patience.js";
 export class Schedule {
   #core;
 
-  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">} core */
+  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "plaintext">} core */
   constructor(core) {
     this.#core = core;
   }
@@ -28,7 +28,7 @@ export class Schedule {
     const fields = typeof content === "string" ? { content } : content;
     this.#core.encryption?.writing(conversation, "schedule:set", fields);
     const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#core.random);
-    const message = { ...forWire(fields, this.#core.level), temp_id, to, conversation_id: to ? null : id };
+    const message = { ...forWire(fields), temp_id, to, conversation_id: to ? null : id };
     await patiently(async () => {
       await this.#core.plaintext.checkSend(conversation, "schedule:set", fields);
       await this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message });
@@ -45,7 +45,7 @@ export class Schedule {
     const query = { conversation_id: conversation?.id };
     /** @type {{ messages: (ScheduledMessage & Pick<Content, "media" | "link">)[] }} */
     const { messages } = await patiently(() => this.#core.connection.request("schedule:list", query));
-    // The server has these two beside the message, for older clients.
+    // The protocol has these two beside the message.
     return messages.map(({ media, link, ...it }) => ({ ...it, message: { ...it.message, ...(media && { media }), ...(link && { link }) } }));
   }
 

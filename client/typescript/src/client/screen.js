@@ -6,12 +6,10 @@
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 
-/** The cluster level that introduced `conversation:previews` and `profile:sync`. */
-export const SCREENS_LEVEL = 19;
-
 export class Screen {
   #core;
-  #isWanted;
+  /** Whether only what is on screen is fetched. */
+  isActive;
   /** @type {Map<object, readonly string[]>} the conversations that each list shows */
   #lists = new Map();
   /** @type {Set<string>} conversations whose preview was read */
@@ -24,16 +22,11 @@ export class Screen {
 
   /**
    * @param {import("./core.js").Core} core
-   * @param {boolean} isWanted
+   * @param {boolean} isActive
    */
-  constructor(core, isWanted) {
+  constructor(core, isActive) {
     this.#core = core;
-    this.#isWanted = isWanted;
-  }
-
-  /** Whether only what is on screen is fetched. An older cluster sends all previews with their rows. */
-  get isActive() {
-    return this.#isWanted && this.#core.level >= SCREENS_LEVEL;
+    this.isActive = isActive;
   }
 
   /**
@@ -72,7 +65,7 @@ export class Screen {
   }
 
   #read(/** @type {Set<string>} */ read, /** @type {string} */ id) {
-    if (!this.#isWanted || this.isPeeking || read.has(id)) return;
+    if (!this.isActive || this.isPeeking || read.has(id)) return;
     read.add(id);
     this.update();
   }

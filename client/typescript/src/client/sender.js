@@ -8,8 +8,7 @@ import { Timers } from "./timers.js";
 
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
-/** From this cluster level on, a command says how far the user has seen, unless it begins or ends their membership. */
-const SEEN_LEVEL = 18;
+/** A command says how far the user has seen, unless it begins or ends their membership. */
 const WITHOUT_SEEN = ["conversation:create", "conversation:join", "conversation:leave"];
 
 /**
@@ -24,7 +23,6 @@ const WITHOUT_SEEN = ["conversation:create", "conversation:join", "conversation:
  * @property {() => void} changed
  * @property {(conversationId: string) => number | undefined} [newestSeq]
  * @property {(conversationId: string) => number | undefined} [readSeq] how far the user has read
- * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 
@@ -99,10 +97,9 @@ export class Sender {
     const { conversationId: id, type } = item;
     if (outbox.items.includes(item)) await check?.(item, data);
     if (!outbox.items.includes(item)) return null;
-    const level = this.#parts.level?.() ?? 0;
-    const seen = level >= SEEN_LEVEL && !WITHOUT_SEEN.includes(type) && { seen_seq: this.#parts.readSeq?.(id) ?? 0 };
+    const seen = !WITHOUT_SEEN.includes(type) && { seen_seq: this.#parts.readSeq?.(id) ?? 0 };
     try {
-      return await connection.request(type, { ...forWire(data, level), ...seen });
+      return await connection.request(type, { ...forWire(data), ...seen });
     } catch (error) {
       const { code, retryAfterMs } = asError(error);
       if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw error;

@@ -77,8 +77,7 @@ function split(/** @type {string} */ text) {
  */
 function openPart(core, conversation, { thread, ifLastMessageNo, tempId = newUlid(Date.now(), core.random) }) {
   const name = { conversation_id: conversation.id, temp_id: tempId };
-  const mayShow = () =>
-    core.features.hasAppRules && conversation.exists && !core.plaintext.isEncrypted(conversation.id);
+  const mayShow = () => conversation.exists && !core.plaintext.isEncrypted(conversation.id);
   /** @type {Writing} */
   const writing = { text: "", isOver: false };
   const fields = { ...name, thread, if_last_message_no: ifLastMessageNo };
@@ -88,7 +87,7 @@ function openPart(core, conversation, { thread, ifLastMessageNo, tempId = newUli
 
   async function cancel() {
     await end();
-    if (core.features.hasAppRules && !isCancelled) core.connection.request("stream:cancel", name).catch(() => {});
+    if (!isCancelled) core.connection.request("stream:cancel", name).catch(() => {});
     isCancelled = true;
   }
 

@@ -163,10 +163,10 @@ export class Streams {
 
   /** Fetches the texts so far, if the conversation is shown or has a view. */
   async load(/** @type {Conversation | null} */ conversation) {
-    const { connection, features, shown } = this.#core;
+    const { connection, shown } = this.#core;
     if (!conversation?.exists || !conversation.isMember || conversation.follows) return;
     if (conversation !== shown && conversation.viewers === 0) return;
-    if (!features.hasAppRules || this.#loading.has(conversation)) return;
+    if (this.#loading.has(conversation)) return;
     this.#loading.set(conversation, []);
     const onReply = (/** @type {{ streams?: StreamDelta[] }} */ { streams = [] }) =>
       [...streams, ...(this.#loading.get(conversation) ?? [])].forEach((it) => this.apply(it));

@@ -11,7 +11,6 @@ import { UNREAD_REACH } from "./reading.js";
 /** @import { UnreadableRange } from "../model/unreadable.js" */
 /** @import { Event } from "../protocol.js" */
 
-const LEVEL = 19;
 const PAGE = 200;
 /** The delay before messages are reported as unreadable, because their keys may still arrive. */
 const REVIEW_AFTER_MS = 1_000;
@@ -45,11 +44,6 @@ export class UnreadableReports {
     const { store } = this.#core;
     for (const key of await store.keys(this.#prefix))
       this.#held.set(key.slice(this.#prefix.length), Number(await store.get(key)) || 0);
-  }
-
-  /** Whether the server keeps reports. */
-  get isReporting() {
-    return this.#core.level >= LEVEL;
   }
 
   /** The highest read mark that may be sent to the server now. */
@@ -86,11 +80,11 @@ export class UnreadableReports {
 
   /** Call it when messages, keys or the shown conversation may have changed. */
   changed() {
-    const { connection, encryption, level, shown } = this.#core;
+    const { connection, encryption, shown } = this.#core;
     if (!connection.isOnline) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
-    } else if (this.#held.size > 0 || (encryption?.lackingKeys && level >= LEVEL)) {
+    } else if (this.#held.size > 0 || encryption?.lackingKeys) {
       if (shown) this.#shown.add(shown);
       this.#timer ??= setTimeout(() => this.#reviewAll(), REVIEW_AFTER_MS);
     }
@@ -127,7 +121,7 @@ export class UnreadableReports {
   /** Records that the user has sent a copy of a message for these members. */
   async sentAgain(/** @type {Event} */ { conversation_id: id, sender_id, seq }, /** @type {string[]} */ readers) {
     const conversation = this.#core.conversations.get(id);
-    if (!conversation || this.#core.level < LEVEL) return;
+    if (!conversation) return;
     for (const reader_id of readers)
       await this.#send(conversation, { reader_id, sender_id, from_seq: seq, to_seq: seq, state: "sent_again" });
   }
@@ -154,7 +148,7 @@ export class UnreadableReports {
     await core.inbox.settled();
     if (!core.connection.isOnline) throw lost();
     const passedSeq = () => Math.max(conversation.readSeq, conversation.kept.cleared_seq);
-    while (core.level >= LEVEL && checkedSeq < passedSeq()) {
+    while (checkedSeq < passedSeq()) {
       const seq = passedSeq();
       const messages = this.#incoming(await this.#events(conversation, Math.max(checkedSeq, seq - UNREAD_REACH), seq));
       const lacking = new Set(core.encryption ? await core.encryption.lackingKeys?.(messages) : messages);
@@ -182,10 +176,10 @@ export class UnreadableReports {
   }
 
   #reviewAll() {
-    const { conversations, level, userId } = this.#core;
+    const { conversations, userId } = this.#core;
     this.#timer = undefined;
     this.#releaseAll();
-    for (const it of level < LEVEL ? [] : conversations.all) {
+    for (const it of conversations.all) {
       const wasShown = this.#shown.has(it);
       if (it.isMember && (wasShown || it.keptByServer.unreadable?.some((range) => range.reader_id === userId)))
         this.#review(it, { wasShown }).catch(unlessLost);

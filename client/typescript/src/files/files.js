@@ -49,7 +49,7 @@ export class Files {
 
   /**
    * Throws a `CommandError` with a `detail` if the server would refuse the file. The rules are those of the last
-   * connection; a cluster below level 14 has none.
+   * connection.
    * @param {{ name: string, content_type?: string, size?: number }} file
    */
   check(file) {

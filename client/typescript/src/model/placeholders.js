@@ -3,11 +3,6 @@
 
 /** @typedef {import("../protocol.js").Content & import("../protocol.js").WithPayload} Content */
 
-/** The cluster level that has placeholders, push providers and time zones. */
-export const MOBILE_LEVEL = 9;
-/** The level that has `media` and `link`. */
-const MEDIA_LEVEL = 14;
-
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 /** A ThumbHash's length by the size in its header, which is 1 to 7. */
 const OPAQUE_BYTES = [17, 17, 17, 19, 21, 23, 24];
@@ -47,18 +42,15 @@ function mediaOf(/** @type {import("../schemas.generated.js").Media} */ { wavefo
 export const customOf = (/** @type {Content} */ { custom, payload }) => (payload ? { ...custom, ...payload } : custom);
 
 /**
- * Converts a command's data for a cluster of this level. An encrypted message loses the details that would reveal its
- * content.
+ * Converts a command's data to the protocol's form. An encrypted message loses the details that would reveal its content.
  * @template {Content} Data
  * @param {Data} data
- * @param {number} level
  * @returns {Data}
  */
-export function forWire(data, level) {
+export function forWire(data) {
   const { attachments, ciphertext, link } = data;
   const listOf = (/** @type {(file: import("../protocol.js").Attachment) => unknown} */ valueOf) =>
     attachments?.some((it) => it && valueOf(it)) ? attachments.map((it) => valueOf(it) || null) : undefined;
-  const hasMedia = level >= MEDIA_LEVEL && !ciphertext;
   return {
     ...data,
     attachments: attachments?.map((it) => ({
@@ -67,9 +59,9 @@ export function forWire(data, level) {
       waveform: undefined,
       thumbnail_of: undefined,
     })),
-    placeholders: (level >= MOBILE_LEVEL && !ciphertext && listOf((it) => it.placeholder)) || data.placeholders,
-    media: hasMedia ? (listOf(mediaOf) ?? data.media) : undefined,
-    link: hasMedia ? link : undefined,
+    placeholders: (!ciphertext && listOf((it) => it.placeholder)) || data.placeholders,
+    media: ciphertext ? undefined : (listOf(mediaOf) ?? data.media),
+    link: ciphertext ? undefined : link,
     ...(data.payload && { payload: undefined, custom: ciphertext ? data.custom : customOf(data) }),
   };
 }

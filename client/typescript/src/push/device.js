@@ -3,9 +3,10 @@
 
 import { fullJitterMs } from "../client/patience.js";
 import { Timers } from "../client/timers.js";
-import { CommandError, asError } from "../errors.js";
+import { asError } from "../errors.js";
 import { userKey } from "../model/ids.js";
-import { MOBILE_LEVEL } from "../model/placeholders.js";
+
+/** @import { CommandError } from "../errors.js" */
 
 /**
  * The fields of `POST /v1/devices/register`.
@@ -32,10 +33,7 @@ export class Device {
    *   may have stored
    */
   #sent = null;
-  /**
-   * @type {{ registration: Registration | null, level: number } | null} the last registration that the server accepted
-   *   or refused
-   */
+  /** @type {{ registration: Registration | null } | null} the last registration that the server accepted or refused */
   #answered = null;
   #timers = new Timers();
   #failures = 0;
@@ -48,8 +46,8 @@ export class Device {
     this.#core = core;
     this.#key = `tertulia.push1.${userKey(core.userId)}`;
     core.emitter.on("connection", (state) => {
-      // Register again, because the operator may have added the provider or finished an upgrade.
-      if (state === "online" && (this.error || this.#answered?.level !== core.level)) this.#answered = null;
+      // Register again, because the operator may have added the provider.
+      if (state === "online" && this.error) this.#answered = null;
       this.#flush();
     });
     // A sign-out removes the device.
@@ -97,10 +95,7 @@ export class Device {
     return this.want(null);
   }
 
-  /**
-   * Sends the pending change once online: `welcome` proves which user the token belongs to, and gives the cluster's
-   * level.
-   */
+  /** Sends the pending change once online: `welcome` proves which user the token belongs to. */
   #flush() {
     this.#timers.clearAll();
     if (this.#core.connection.isOnline && this.#isPending) this.running ??= this.#run();
@@ -109,7 +104,7 @@ export class Device {
   async #run() {
     const { connection } = this.#core;
     do {
-      const attempt = { registration: this.#wanted, level: this.#core.level };
+      const attempt = { registration: this.#wanted };
       const error = await this.#reconcile(attempt.registration).then(() => null, asError);
       if (attempt.registration !== this.#wanted) continue;
       this.error = /** @type {CommandError | null} */ (error);
@@ -144,15 +139,7 @@ export class Device {
 
   /** @returns {Promise<string>} */
   async #post(/** @type {Registration} */ registration) {
-    const { token, platform, app_version, shared, provider = "fcm", app } = registration;
-    const isOld = this.#core.level < MOBILE_LEVEL;
-    // An older cluster would accept the token, and never notify it.
-    if (isOld && (app || !["fcm", "webpush"].includes(provider))) {
-      const message = `${app ? "`app`" : `the provider ${provider}`} needs a cluster at level ${MOBILE_LEVEL}`;
-      throw new CommandError({ code: "unknown_type", message, retryable: false });
-    }
-    const body = isOld ? { token, platform, app_version, shared } : registration;
-    return (await this.#core.rest.request("POST", "/v1/devices/register", body)).device_id;
+    return (await this.#core.rest.request("POST", "/v1/devices/register", registration)).device_id;
   }
 
   #save() {
@@ -163,6 +150,6 @@ export class Device {
 }
 
 function nullIfRefused(/** @type {CommandError} */ error) {
-  if (error.code !== "bad_request" && error.code !== "unknown_type") throw error;
+  if (error.code !== "bad_request") throw error;
   return null;
 }

@@ -8,7 +8,7 @@ import { CONTENT_SHAPE } from "./content.generated.js";
  * @typedef {object} PushData
  * @property {"message" | "withdraw"} type
  * @property {string} conversationId
- * @property {string} [userId] the recipient. Older clusters do not name it
+ * @property {string} [userId] the recipient
  * @property {string} [eventId] the message; of a withdrawal, the one that was deleted
  * @property {number} [seq]
  * @property {number} [upToSeq] of a withdrawal: messages up to this one were read

@@ -1,7 +1,6 @@
 // The API of `client.push`.
 
 import { asError } from "../errors.js";
-import { MOBILE_LEVEL } from "../model/placeholders.js";
 import { Carried } from "./carried.js";
 import { Device } from "./device.js";
 import { parseNotification } from "./payload.js";
@@ -88,10 +87,9 @@ export class Push {
     try {
       await put(body);
     } catch (error) {
-      // Older clusters know only offsets, and Android can report a zone such as "GMT+02:00".
-      const { code } = asError(error);
-      const mayBeZone = this.#core.level < MOBILE_LEVEL ? code !== "lost" : isLocal && code === "bad_request";
-      if (!mayBeZone || !body.time_zone || body.utc_offset === undefined) throw error;
+      // Android can report a zone such as "GMT+02:00".
+      const mayBeZone = isLocal && asError(error).code === "bad_request";
+      if (!mayBeZone || !body.time_zone) throw error;
       await put({ ...body, time_zone: undefined });
     }
   }

@@ -7,7 +7,6 @@
 import { defaultSettings } from "../model/fields.js";
 import { isDirectId } from "../model/ids.js";
 import { LINK_MARGIN_MS, SMALL_ROOM_VIEWERS_MAX } from "./feed.js";
-import { ROOMS_LEVEL } from "./room.js";
 import { WindowLog } from "./window-log.js";
 
 /** The server has counted a heart within this time, or has dropped it. */
@@ -145,8 +144,8 @@ export class OpenRoom {
   }
 
   get #mayBeRoom() {
-    const { level, outbox } = this.#core;
-    if (isDirectId(this.#id) || (level < ROOMS_LEVEL && !this.#rooms.isVisitor)) return false;
+    const { outbox } = this.#core;
+    if (isDirectId(this.#id)) return false;
     if (this.#hasRow) return this.#conversation?.isRoom === true;
     return !outbox.of(this.#id).some(({ type }) => type === "conversation:create" || type === "conversation:join");
   }

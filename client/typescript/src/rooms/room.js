@@ -10,7 +10,6 @@ import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 /** @import { Content, Event, StreamDelta } from "../protocol.js" */
 /** @import { RoomEvents, RoomFeed } from "./feed.js" */
 
-export const ROOMS_LEVEL = 18;
 const WRITE_TIMEOUT_MS = 20_000;
 const RETRY_MS = 500;
 
@@ -115,13 +114,13 @@ export class Room {
    * @param {Content & { thread?: string, temp_id?: string }} message
    */
   send(message) {
-    return this.#write("dm:send", forWire(message, ROOMS_LEVEL));
+    return this.#write("dm:send", forWire(message));
   }
 
   edit(/** @type {Event} */ message, /** @type {string} */ content) {
     return this.#write(
       "dm:edit",
-      forWire({ ...keptByEdit(message), ...WITHOUT_BACK_END_FIELDS, message_id: message.id, content }, ROOMS_LEVEL),
+      forWire({ ...keptByEdit(message), ...WITHOUT_BACK_END_FIELDS, message_id: message.id, content }),
     );
   }
 

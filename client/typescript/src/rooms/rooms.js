@@ -70,17 +70,9 @@ export class Rooms {
   }
 
   async #request(/** @type {string} */ id) {
-    const watch = (options = {}) =>
-      patiently(
-        async () =>
-          this.#of(id).length > 0 &&
-          this.#session.connection.request("room:watch", { conversation_id: id, ...options }),
-      );
+    const query = { conversation_id: id, totals: true };
     try {
-      // A router of version 0.5 rejects `totals`, so retry without it.
-      await watch({ totals: true }).catch((error) =>
-        asError(error).code === "bad_request" ? watch() : Promise.reject(error),
-      );
+      await patiently(async () => this.#of(id).length > 0 && this.#session.connection.request("room:watch", query));
     } catch (thrown) {
       const { code = "internal" } = asError(thrown);
       if (code !== "lost") for (const feed of this.#of(id)) feed.end(code);

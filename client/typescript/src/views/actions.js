@@ -46,7 +46,6 @@ export function messageActions(client, chat, message, options = {}) {
   const hasUnlistedVoters = message.poll?.listsVoters === false && message.poll.voterCount > 0;
   const hasAccount = !client.rooms?.isVisitor;
   const isOthers = isSent && hasAccount && !mine && !message.fromApp;
-  const moderates = may.moderate && client.features.hasReactionRules;
   const senderRole = conversation.members?.get(message.sender)?.role ?? "member";
   /**
    * @type {{ block?: boolean, ban?: boolean }} A room's audience has no member list, so a message's menu offers these.
@@ -72,12 +71,11 @@ export function messageActions(client, chat, message, options = {}) {
     reply: isSent && canWrite,
     react: isSent && mayReact(chat),
     vote,
-    closePoll: vote && (mine || moderates),
+    closePoll: vote && (mine || may.moderate),
     copy: isPlain && Boolean(message.text),
     // A copy of a poll would have none of its votes.
     forward: isSent && isMember && hasAccount && isPlain && isReadable && isOneText && !pollFormOf(message),
-    whoReacted:
-      isSent && isMember && client.features.hasAppRules && (message.reactions.length > 0 || hasUnlistedVoters),
+    whoReacted: isSent && isMember && (message.reactions.length > 0 || hasUnlistedVoters),
     pin: isSent && (may.pin ?? may.change),
     edit: isChangeable && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
     delete: isUnsent || (isChangeable && (mine ? conversation.isActive : may.moderate)),
@@ -180,13 +178,12 @@ export const reactionChoices = ({ settings }, ofApp) =>
 
 /**
  * Which of a person's reactions the user can take away with `client.removeReaction`. Votes are not offered.
- * @param {Client} client
  * @param {Pick<ConversationInfo, "may">} chat
  * @param {import("../index.js").Event} message
  * @param {string[]} emojis
  */
-export function removableReactions(client, { may }, { poll }, emojis) {
-  if (!may.moderate || !client.features.hasReactionRules) return [];
+export function removableReactions({ may }, { poll }, emojis) {
+  if (!may.moderate) return [];
   return emojis.filter((it) => !poll || !(isVote(it) || it === CLOSING));
 }
 
@@ -217,7 +214,7 @@ export function conversationActions(client, conversation) {
   return {
     ...ofUnread,
     markUnread: conversation.unreadVisible === 0,
-    clear: exists && client.features.hasAppRules && log.knownSeq > conversation.goneSeq,
+    clear: exists && log.knownSeq > conversation.goneSeq,
     leave: isGroup && isActive && !isInAudience,
     remove: isGroup && !isMember && !isOnlyWatched,
     block: peerId !== null && !isNotes,
@@ -288,7 +285,7 @@ export function leaveHintOf({ features, user }, { settings, memberCount }) {
  */
 export async function removeConversation(client, conversation) {
   const seq = conversation.log.knownSeq;
-  await client.keep(conversation, { hidden_seq: seq, ...(client.features.hasAppRules && { cleared_seq: seq }) });
+  await client.keep(conversation, { hidden_seq: seq, cleared_seq: seq });
 }
 
 /** The value of `muted_until_ms` for one of `MUTE_SECONDS`. */

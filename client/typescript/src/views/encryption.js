@@ -50,7 +50,7 @@ export async function turnOnEncryption(client, encryption, conversation) {
   const { exists, isGroup, settings } = conversation;
   // A direct conversation without messages has no settings yet. The other user learns of the encryption from its first
   // message.
-  const updates = client.features.hasEncryptionPolicy && (exists || isGroup) && !settings.encryption_on;
+  const updates = (exists || isGroup) && !settings.encryption_on;
   await Promise.all([
     encryption.setEncrypted(conversation, true),
     updates && client.update(conversation, { settings: { encryption_on: true } }),

@@ -122,8 +122,6 @@ export function messagesView(
     if (!conversation) return null;
     const { firstSeq, knownSeq: newestSeq } = conversation.log;
     if (seq && (firstSeq || newestSeq) - seq <= eventsMax) await client.loadUntil(conversation, { seq });
-    // The oldest clusters cannot find a message by its id.
-    else if (!seq && !client.features.hasAppRules) await client.loadUntil(conversation, { id: messageId });
     return view.getSnapshot().items.find((row) => showsMessage(row, messageId))?.key ?? null;
   }
 

@@ -51,7 +51,7 @@ function pinsOf(client, conversation, expireAt) {
   const quotes = quotesOf(client, conversation);
   const pins = isMember ? currentPins(client, conversation) : [];
   // In a crowded room, use only the pins that pushes bring. Otherwise every viewer would fetch the rest.
-  const fetches = !(conversation.isOnlyWatched && conversation.room?.isCrowded && client.features.hasReactionRules);
+  const fetches = !(conversation.isOnlyWatched && conversation.room?.isCrowded);
   return pins.reverse().filter((pin) => {
     const event = quotes.find(pin.id);
     const isGone = event ? event.deleted_at_ms !== undefined : !fetches || quotes.isUnreadable(pin.id);

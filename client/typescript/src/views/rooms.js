@@ -34,7 +34,7 @@ export function roomView(client, id) {
       // The server's count may not include this session yet.
       viewers: room?.isWatching ? Math.max(1, room.viewers) : null,
       follows,
-      offersFollowing: follows || mayFollow(client, conversation),
+      offersFollowing: follows || (conversation.isOnlyWatched && !client.rooms?.isVisitor),
     };
   }
   return {
@@ -57,19 +57,6 @@ export function keepingOpen(client, id) {
     opened = isWatched ? (opened ?? client.rooms?.open(id)) : undefined;
     return opened?.isPending === true;
   };
-}
-
-/**
- * Whether the user can follow the room. On an older cluster, only the back end can add a follower whose access comes
- * from a grant.
- */
-function mayFollow(
-  /** @type {Client} */ { features, rooms, user },
-  /** @type {Conversation} */ { isOnlyWatched, settings },
-) {
-  const { audience, team } = settings;
-  const needsNoGrant = audience === "users" || (audience === "team" && team === user.team);
-  return isOnlyWatched && !rooms?.isVisitor && (needsNoGrant || features.followsByGrant);
 }
 
 /**

@@ -1,5 +1,5 @@
 // Simulates an app that shows the kits' conversation list, for the Rust tests in `clients::cost`: day.mjs URL USER
-// TOKEN. TERTULIA_CLIENT names the `src` folder of a release.
+// TOKEN.
 //
 // It performs one action for each line that it reads, waits until the client is quiet, and prints a line of JSON: the
 // commands that were sent, the bytes that came, and after a first start the bytes until 20 rows had names and previews.
@@ -8,9 +8,11 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 
 import { WebSocket } from "ws";
+
+import { Client } from "../../src/index.js";
+import { listView } from "../../src/views/index.js";
 
 const ROWS_ON_SCREEN = 15;
 const FIRST_ROWS = 20;
@@ -19,11 +21,6 @@ const QUIET_MS = 1_000;
 const SLOW_BYTES_PER_MS = 8;
 
 const [url, userId, token] = process.argv.slice(2);
-const source = process.env.TERTULIA_CLIENT
-  ? pathToFileURL(`${process.env.TERTULIA_CLIENT}/`)
-  : new URL("../../src/", import.meta.url);
-const { Client } = await import(new URL("index.js", source));
-const { listView } = await import(new URL("views/index.js", source));
 
 let [sent, bytes, firstBytes, lastAtMs, connections] = [[], 0, undefined, 0, 0];
 let [client, list] = [null, null];
@@ -74,14 +71,13 @@ async function slowUrl() {
 
 async function firstStart(address) {
   await client?.stop();
-  const previews = process.env.TERTULIA_CLIENT ? true : "onScreen";
   client = await Client.open({
     url: address,
     userId,
     token: () => token,
     platform: "ios",
     version: "1.0",
-    previews,
+    previews: "onScreen",
     WebSocket: Recorded,
   });
   list = listView(client, { windowed: true });

@@ -1,22 +1,24 @@
-// A client with previews, on a scripted server at level 8.
+// A client with previews, on a scripted server.
 
 import { directConversationId, memoryStorage } from "../../src/index.js";
 import { ANA, ME, message, row } from "./events.mjs";
-import { Server, isOnline, until } from "./server.mjs";
+import { Server, isOnline, profileChanges, until } from "./server.mjs";
 
 export const DIRECT = directConversationId(ME, ANA);
 export const directRow = (fields) => row({ conversation_id: DIRECT, kind: "direct", peer_id: ANA, ...fields });
 export const directEvent = (seq, fields) => message(seq, { conversation_id: DIRECT, ...fields });
 
 export const ok = (data = {}) => ({ reply: ["ok", data] });
+/** An entry of `answers` for `profile:sync`. */
+export const profiles = (users) => (query) => ok(profileChanges(users, query));
 export const refusal = (code) => ({ error: { code, retryable: false } });
 
 /** `answers` maps a command to what `Server.intercept` returns for its data. */
-export async function stage(t, welcome = { level: 8 }) {
+export async function stage(t, welcome = {}) {
   const server = await new Server().listen();
   t.after(() => server.stop());
   const entries = new Map();
-  const answers = { "stream:list": () => ok({ streams: [] }) };
+  const answers = {};
   Object.assign(server, { welcome, intercept: (type, data) => answers[type]?.(data) });
   const open = (options) => server.client(t, ME, { previews: true, storage: memoryStorage(entries), ...options });
   const connect = async (client) => {

@@ -45,10 +45,10 @@ const STEPS = {
   other: /./,
 };
 
-export async function restStage(t, level = 9) {
+export async function restStage(t) {
   // Make the retry delays zero.
   t.mock.method(Math, "random", () => 0);
-  const base = await stage(t, { level });
+  const base = await stage(t);
   const { server } = base;
   const [announced, bucket, devices, calls] = [new Map(), new Map(), new Map(), []];
   /** `faults[step](answer, call)` returns `[status, body]` in place of `answer()`. */

@@ -12,6 +12,8 @@ import { directConversationId, newUlid } from "../../src/model/ids.js";
 const LIMITS = { frame_bytes: 65_536, frame_envelopes: 64, content_bytes: 16_384, ciphertext_bytes: 32_768 };
 const READS = {
   "profile:get": () => ["profile:list", { users: [] }],
+  "profile:sync": (query) => ["profile:changes", profileChanges([], query)],
+  "stream:list": () => ["ok", { streams: [] }],
   "block:list": () => ["block:page", { user_ids: [], has_more: false }],
   "presence:subscribe": () => ["presence:list", { users: [] }],
   "presence:unsubscribe": () => ["ok", {}],
@@ -156,7 +158,7 @@ export class Server {
 
   #answer(session, type, data) {
     if (type === "hello") return this.#hello(session, data);
-    if (READS[type]) return READS[type]();
+    if (READS[type]) return READS[type](data);
     const me = session.user;
     if (type === "session:list") return ["sessions", { sessions: [{ sign_in_id: "S1", since_ms: 1, connected: false, current: false }] }];
     if (type === "session:sign_out") return ["signed_out", { current: ["this", "everywhere"].includes(data.scope) }];
@@ -187,7 +189,7 @@ export class Server {
     session.user = token;
     const { rev } = this.mailbox(token);
     const limits = { ...LIMITS, temp_id_bytes: 64, commands_in_flight: 64 };
-    const welcome = { user: { user_id: token, name: "somebody" }, session_id: newUlid(), rev, in_large_group: false };
+    const welcome = { user: { user_id: token, name: "somebody" }, session_id: newUlid(), rev, in_large_group: false, level: 19 };
     return ["welcome", { ...welcome, ping_interval_ms: this.pingIntervalMs, limits, ...this.welcome }];
   }
 
@@ -217,6 +219,13 @@ export class Server {
     const hasMore = page.length > 0 && (after === undefined ? page[0] !== readable[0] : page.at(-1) !== readable.at(-1));
     return { conversation_id: id, events: page, has_more: hasMore, last_seq: events.length };
   }
+}
+
+/** The data of a reply to `profile:sync`, from a server that has these profiles. */
+export function profileChanges(profiles, { users }) {
+  const found = users.map(({ user_id }) => profiles.find((it) => it.user_id === user_id));
+  const changed = found.flatMap((profile) => (profile ? { profile, version: 1 } : []));
+  return { changed, missing: [...found.keys()].filter((position) => !found[position]) };
 }
 
 /** Waits until something is so. */

@@ -19,7 +19,6 @@ export const numbered = (from, to, word = "text") =>
 
 export async function phone(t) {
   const server = await new Server().listen();
-  server.welcome = { level: 8 };
   server.intercept = (type) => (type === "stream:list" ? { reply: ["ok", { streams: [] }] } : undefined);
   const folder = mkdtempSync(join(tmpdir(), "tertulia-sqlite-"));
   const path = join(folder, "chat.db");

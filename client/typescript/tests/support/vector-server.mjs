@@ -8,6 +8,7 @@ export const DIRECT = directConversationId(ME, ANA);
 const PUSHES = { edit: "dm:edited", delete: "dm:deleted", reaction: "dm:reacted" };
 const EMPTY_REPLIES = {
   "profile:get": { users: [] },
+  "profile:sync": { changed: [] },
   "presence:subscribe": { users: [] },
   "block:list": { user_ids: [], has_more: false },
   "stream:list": { streams: [] },
@@ -151,7 +152,7 @@ export class Server {
 
   #welcome() {
     const limits = { frame_bytes: 65_536, commands_in_flight: 64 };
-    const usual = { user: { user_id: ME }, rev: this.#rev, in_large_group: false, ping_interval_ms: 25_000, level: 15 };
+    const usual = { user: { user_id: ME }, rev: this.#rev, in_large_group: false, ping_interval_ms: 25_000, level: 19 };
     return { ...usual, limits, ...this.welcome };
   }
 

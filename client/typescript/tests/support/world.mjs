@@ -2,7 +2,7 @@
 
 import { directConversationId, newUlid } from "../../src/model/ids.js";
 import { revise, targetOf } from "../../src/model/revise.js";
-import { Server } from "./server.mjs";
+import { Server, profileChanges } from "./server.mjs";
 
 export const PEOPLE = Object.fromEntries(
   ["Ana", "Omar", "Mei", "Lucía", "Maximiliane Wolkenstein-Rodenegg"].map((name, index) => [
@@ -27,7 +27,7 @@ export class World {
   static async start() {
     const world = new World();
     const server = (world.server = await new Server().listen());
-    server.welcome = { level: 18, user: PEOPLE.Ana };
+    server.welcome = { user: PEOPLE.Ana };
     server.intercept = (type, data) => world.#answer(type, data);
     server.onRequest((request, response) => world.#serve(request.url.split("?")[0], response));
     world.url = server.url;
@@ -104,6 +104,8 @@ export class World {
         });
       case "profile:get":
         return ok({ users: this.profiles.filter((it) => data.user_ids.includes(it.user_id)) });
+      case "profile:sync":
+        return ok(profileChanges(this.profiles, data));
       case "block":
       case "unblock":
         return ok({});

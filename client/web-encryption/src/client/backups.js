@@ -56,7 +56,7 @@ export class Backups {
     const { server, vault } = this.#parts;
     return vault.store.exclusive("network", async () => {
       const older = readHeader(body ?? "");
-      if (older && server.keepsQueues) older.closed ??= await recoveryDeviceId(body ?? "");
+      if (older) older.closed ??= await recoveryDeviceId(body ?? "");
       const { header, entryKey } = await newBackup(secret, older, known);
       const details = { supplied: isSupplied || undefined, at_ms: this.#parts.client.clock.now() };
       if (isKept) {
@@ -66,7 +66,7 @@ export class Backups {
       await server.beginBackup(JSON.stringify({ ...header, ...details }), body);
       await vault.transact(async (tx) => {
         await switchBackup(tx, entryKey, { isSupplied, unconfirmed: isKept ? secret : undefined });
-        if (known || (body !== null && server.hasRecovery)) await removeRecovery(tx, known);
+        if (known || body !== null) await removeRecovery(tx, known);
       });
     });
   }

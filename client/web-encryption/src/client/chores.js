@@ -134,12 +134,12 @@ export class Chores {
   }
 
   async #ask() {
-    const { client, exchange, host, vault } = this.#parts;
+    const { client, exchange, vault } = this.#parts;
     this.#held = await vault.transact((tx) => hold(tx, (user) => client.blocks.has(user)));
     const users = await vault.transact(toBeAsked);
     if (users.length === 0) return;
     await exchange.prepare(users);
-    await vault.transact((tx) => ask(tx, users, { reports: host.unreadable?.isReporting }));
+    await vault.transact((tx) => ask(tx, users));
   }
 
   async #answer() {

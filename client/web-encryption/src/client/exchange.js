@@ -75,7 +75,7 @@ export class Exchange {
    * @param {number} sinceMs a check after that time is not repeated
    */
   async checkLists(users, sinceMs) {
-    if (users.length <= SMALL_MEMBERS_MAX || !this.#server.hasDeviceIds) return false;
+    if (users.length <= SMALL_MEMBERS_MAX) return false;
     await this.#vault.store.exclusive("network", async () => {
       const [last, check] = [this.#checked, { users: users.join(), atMs: Date.now() }];
       if (last.users === check.users && sinceMs < last.atMs && last.atMs <= check.atMs) return;

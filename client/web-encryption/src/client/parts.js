@@ -61,7 +61,7 @@ export class Parts {
     const { client, host, notices, vault } = given;
     const failed = (/** @type {unknown} */ error) => notices.failed(error);
     const token = () => (client.state === "online" || this.#isSigningOut ? host.token() : null);
-    const server = new Server({ url: host.url, token, level: () => host.level?.() ?? 0 }, fetch);
+    const server = new Server({ url: host.url, token }, fetch);
     const exchange = new Exchange({ vault, server, notices, deviceName });
     const done = (/** @type {boolean} */ isKeyMissing) => {
       host.changed();
@@ -223,11 +223,6 @@ export class Parts {
   unreadableBy(/** @type {Event} */ event) {
     const hasReaders = event.deleted_at_ms !== undefined || this.read(event).state === "decrypted";
     return hasReaders ? this.unreadable.by(event) : [];
-  }
-
-  upgraded() {
-    this.recovery.connected();
-    this.chores.fetch();
   }
 
   lacksKey(/** @type {Event} */ event) {

@@ -121,7 +121,6 @@ export class Recovery {
     const body = inUse?.body ?? (await server.backup()) ?? "";
     const header = readHeader(body);
     if (header && !header.isPaused && (await vault.transact((tx) => isPauseSigned(tx, header.salt)))) {
-      if (!server.keepsQueues) return;
       await server.beginBackup(pausedBody(header, await recoveryDeviceId(body)), body).catch((error) => {
         // Another device has paused or replaced it meanwhile.
         if (codeOf(error) !== "conflict") throw error;
@@ -148,10 +147,10 @@ export class Recovery {
    * @param {{ isSupplied?: boolean, isKept?: boolean }} [source] where the secret came from, and whether to keep it
    */
   async replace(secret, { body, entryKey }, source) {
-    const { exchange, server, vault } = this.#parts;
+    const { exchange, vault } = this.#parts;
     // Fetch the user's devices, to know which recovery device to remove, and whom to notify.
-    if (body !== null && server.hasRecovery) await exchange.look([vault.me.user]);
-    if (body !== null && entryKey && server.hasRecovery) {
+    if (body !== null) await exchange.look([vault.me.user]);
+    if (body !== null && entryKey) {
       // Collect the old recovery device's queue first, so that the new backup gets its sessions.
       await this.#collectAll({ body, entryKey });
       await this.#backups.fill();
@@ -209,8 +208,8 @@ export class Recovery {
   }
 
   async #collect() {
-    const { exchange, server, vault } = this.#parts;
-    const backup = server.hasRecovery && (await vault.transact(backupOf));
+    const { exchange, vault } = this.#parts;
+    const backup = await vault.transact(backupOf);
     if (!backup) return;
     const isPublished = this.#published?.backup === backup.id;
     const published = isPublished ? this.#published : (this.#published = await this.#publish());

@@ -15,10 +15,6 @@ const TRANSFER_MS = 10 * 60_000;
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 const MESSAGES_PAGE = 50;
 const ENTRIES_PAGE = 200;
-/** The level of recovery devices and of `if_header`. */
-const RECOVERY_LEVEL = 18;
-/** The level of `keeps_queue` and of `keys/device-ids`. */
-const REMOVAL_LEVEL = 19;
 
 /**
  * The items of a list that have texts in these fields and pass the check.
@@ -37,31 +33,16 @@ const namesDevice = (/** @type {any} */ item) => isUser(item.user_id) && isId(it
 export class Server {
   #base;
   #token;
-  #level;
   #fetch;
 
   /**
-   * @param {{ url: string, token: () => string | null, level: () => number }} client `token` is `null` while there is no connection
+   * @param {{ url: string, token: () => string | null }} client `token` is `null` while there is no connection
    * @param {typeof globalThis.fetch} fetch
    */
-  constructor({ url, token, level }, fetch) {
+  constructor({ url, token }, fetch) {
     this.#base = `${url.replace(/^ws/i, "http").replace(/(\/v1\/ws)?\/*$/, "")}/v1/`;
     this.#token = token;
-    this.#level = level;
     this.#fetch = fetch;
-  }
-
-  get hasRecovery() {
-    return this.#level() >= RECOVERY_LEVEL;
-  }
-
-  /** Whether a new header closes the old recovery device, and keeps its queue. */
-  get keepsQueues() {
-    return this.#level() >= REMOVAL_LEVEL;
-  }
-
-  get hasDeviceIds() {
-    return this.#level() >= REMOVAL_LEVEL;
   }
 
   /**
@@ -87,10 +68,7 @@ export class Server {
 
   /** @returns {Promise<import("../rules/devices.js").DeviceKeys[]>} */
   async devices(/** @type {string[]} */ users) {
-    const { devices } = await this.#ask("POST", "keys/query", {
-      user_ids: users,
-      recovery: this.hasRecovery || undefined,
-    });
+    const { devices } = await this.#ask("POST", "keys/query", { user_ids: users, recovery: true });
     return itemsOf(devices, ["identity_key", "signing_key", "signature"], namesDevice);
   }
 
@@ -154,11 +132,7 @@ export class Server {
    * @param {string | null} replaced
    */
   async beginBackup(body, replaced) {
-    await this.#ask("PUT", "keys/backup", {
-      body,
-      ...this.#ifHeader(replaced),
-      keeps_queue: this.keepsQueues || undefined,
-    });
+    await this.#ask("PUT", "keys/backup", { body, if_header: replaced ?? "", keeps_queue: true });
   }
 
   /**
@@ -167,11 +141,7 @@ export class Server {
    * @param {string} header
    */
   async backUp(entries, header) {
-    await this.#ask("POST", "keys/backup/entries", { entries, ...this.#ifHeader(header) });
-  }
-
-  #ifHeader(/** @type {string | null} */ header) {
-    return this.hasRecovery ? { if_header: header ?? "" } : {};
+    await this.#ask("POST", "keys/backup/entries", { entries, if_header: header });
   }
 
   /** @returns {Promise<{ entries: Entry[], hasMore: boolean }>} */

@@ -68,9 +68,8 @@ export async function toBeAsked(/** @type {Transaction} */ tx) {
  * Requests these users' sessions that are due. One that cannot be requested still counts as attempted.
  * @param {Transaction} tx
  * @param {string[]} users
- * @param {{ reports?: boolean }} [client] whether it reports what it cannot read
  */
-export async function ask(tx, users, { reports = false } = {}) {
+export async function ask(tx, users) {
   for (const missing of (await due(tx)).filter((it) => users.includes(it.owner.user))) {
     const { owner, conversation, id, isOlder, isFound, times } = missing;
     const before = (await inboundAt(tx, inboundKey(owner, id)))?.firstIndex;
@@ -84,7 +83,7 @@ export async function ask(tx, users, { reports = false } = {}) {
         session_id: id,
         device_id: owner.device,
         before,
-        reports: (reports && isOlder) || undefined,
+        reports: isOlder || undefined,
       };
       await write(tx, { user: owner.user, device }, { type: "request", ...request });
     }

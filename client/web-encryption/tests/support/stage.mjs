@@ -99,10 +99,8 @@ export class Stage {
   #position = 0;
   #apps = [];
 
-  /** `level` is the cluster's. Recovery devices need 18, and a paused backup 19. */
-  static async open(t, { level } = {}) {
+  static async open(t) {
     const stage = new Stage();
-    stage.server.welcome.level = level;
     stage.server.intercept = (type, data, session) => stage.#command(type, data, session);
     await stage.server.listen();
     stage.t = t;
@@ -256,7 +254,6 @@ export class Stage {
       };
     },
     "POST keys/device-ids": ({ data }) => {
-      if (!(this.server.welcome.level >= 19)) return { code: "not_found" };
       const idsOf = (user) => [...this.devices].flatMap(([id, it]) => (it.isListed && it.user_id === user ? id : []));
       const users = data.user_ids.map((user_id) => ({ user_id, device_ids: idsOf(user_id), ...this.#closed(user_id) }));
       return { users: users.filter((it) => it.device_ids.length > 0) };

@@ -31,7 +31,7 @@ export function openReactorsDialog(client, conversation, message) {
     }
   };
   const reactionsOf = (/** @type {(typeof users)[number]} */ user) => {
-    const removable = removableReactions(client, infoOf(client, conversation), message, user.emojis);
+    const removable = removableReactions(infoOf(client, conversation), message, user.emojis);
     return user.emojis.map((emoji) =>
       h(
         "span",

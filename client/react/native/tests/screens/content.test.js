@@ -65,7 +65,7 @@ test("a translation is JSON with its language's plurals, and a faulty text falls
     replies: "{count, plural, one {# odpowiedź} few {# odpowiedzi} other {# innych}}",
     members: "{cont} członków",
     others: (count) => `jeszcze ${count}`,
-    errors: { invalid_request: "Odrzucono" },
+    errors: { bad_request: "Odrzucono" },
   });
   expect([1, 22, 25].map((it) => t.replies(it))).toEqual(["1 odpowiedź", "22 odpowiedzi", "25 innych"]);
   expect([t.members(2), t.others(2), t.errors.bad_request, t.errors.full]).toEqual([

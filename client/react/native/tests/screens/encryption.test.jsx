@@ -10,7 +10,7 @@ import { ClientProvider } from "tertulia-react";
 import { Button, Messenger, ScreensProvider, useOverlay } from "tertulia-react-native/screens";
 
 import { FakeEncryption, RECOVERY_KEY, refused, sealed } from "../../../../typescript/tests/support/encryption.mjs";
-import { Server, until } from "../../../../typescript/tests/support/server.mjs";
+import { Server, profileChanges, until } from "../../../../typescript/tests/support/server.mjs";
 import { encryption, RecoverySheet, useRecovery } from "../../../encryption/src";
 import { EncryptionContext } from "../../src/provider/encryption";
 
@@ -30,7 +30,8 @@ beforeEach(async () => {
   globalThis.IS_REACT_ACT_ENVIRONMENT = false;
   server = await new Server().listen();
   const users = [{ user_id: "omar", name: "Omar" }];
-  server.intercept = (type) => (type === "profile:get" ? { reply: ["profile:list", { users }] } : undefined);
+  server.intercept = (type, data) =>
+    type === "profile:sync" ? { reply: ["profile:changes", profileChanges(users, data)] } : undefined;
 });
 
 afterEach(async () => {
@@ -73,7 +74,7 @@ test("a banner and a screen reader get the decrypted text", async () => {
 });
 
 test("Encrypt says that it is for everybody, and changes the chat's setting", async () => {
-  server.welcome = { level: 18, encryption: "allowed" };
+  server.welcome = { encryption: "allowed" };
   commit("omar", { content: "Hello" });
   await show({ isOn: false });
   for (const name of [/^Omar/, /Details$/, "Encryption"]) await press(name);
@@ -84,7 +85,7 @@ test("Encrypt says that it is for everybody, and changes the chat's setting", as
 });
 
 test("a chat that refuses encryption has a notice in place of the composer, and does not offer Encrypt", async () => {
-  server.welcome = { level: 18, encryption: "never" };
+  server.welcome = { encryption: "never" };
   commit("omar", { content: "Hello" });
   await show();
   await press(/^Omar/);
@@ -98,7 +99,7 @@ test("a chat that refuses encryption has a notice in place of the composer, and 
 });
 
 test("an app that always encrypts offers no way to continue without it", async () => {
-  server.welcome = { level: 18, encryption: "never" };
+  server.welcome = { encryption: "never" };
   commit("omar", { content: "Hello" });
   await show({ alwaysEncrypts: true });
   await press(/^Omar/);

@@ -14,7 +14,7 @@ import { ClientProvider } from "tertulia-react";
 import "tertulia-react-native"; // The manual's example needs it: compile it outside of a test's time limit.
 import { english, Messenger, Text } from "tertulia-react-native/screens";
 
-import { Server, until } from "../../../../typescript/tests/support/server.mjs";
+import { Server, profileChanges, until } from "../../../../typescript/tests/support/server.mjs";
 import { NativeContext, SessionContext } from "../../src/provider/context";
 import { List } from "../../src/screens/ui/List";
 
@@ -30,7 +30,8 @@ beforeEach(async () => {
     { user_id: "omar", name: "Omar" },
     { user_id: "mei", name: "Mei" },
   ];
-  server.intercept = (type) => (type === "profile:get" ? { reply: ["profile:list", { users }] } : undefined);
+  server.intercept = (type, data) =>
+    type === "profile:sync" ? { reply: ["profile:changes", profileChanges(users, data)] } : undefined;
   session = {
     onTap: (listener) => void (session.tap = listener),
     showChat(id) {

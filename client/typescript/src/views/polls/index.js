@@ -52,8 +52,7 @@ function currentResult(client, conversation, { event, sender: author, reactions,
   const stored = event ? replays && votesOf(client, conversation).since(event) : [];
   const replayed = stored && countVotes(form, [...stored, ...unsent], { author, me });
   const hasBegun = event?.reactions?.some(({ emoji }) => isVote(emoji) || reactionKey(emoji) === CLOSING);
-  if (!event?.poll && (hasBegun || !client.features.hasReactionRules))
-    return replayed || estimateVotes(form, reactions);
+  if (!event?.poll && hasBegun) return replayed || estimateVotes(form, reactions);
 
   const result = resultOf(form, event ?? {}, unsent);
   const isLate = result.isClosed && failures.some(({ data }) => isVote(data.emoji ?? ""));
@@ -77,13 +76,10 @@ export async function vote(client, conversation, { event, poll }, index) {
   const option = poll?.options[index];
   if (!event || !poll || !option || poll.isClosed) return;
   const others = poll.multiple ? [] : poll.options.filter((it) => it !== option && it.hasReacted);
-  const replaced = client.features.hasReactionRules && !option.isChosen ? [] : others;
   const add = ({ reaction } = option) => client.react(conversation, event, reaction);
   const remove = ({ reaction } = option) => client.react(conversation, event, reaction, "remove");
-  // The poll may close between two of these reactions. With this order, either the old vote or the new one still
-  // counts.
-  if (option.isChosen) await Promise.all([...replaced, option].map(remove));
-  else await Promise.all([option.hasReacted && remove(), add(), ...replaced.map(remove)]);
+  if (option.isChosen) await Promise.all([...others, option].map(remove));
+  else await Promise.all([option.hasReacted && remove(), add()]);
 }
 
 /**

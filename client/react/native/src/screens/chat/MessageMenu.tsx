@@ -81,10 +81,9 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
       title: t.banTitle(isolated(sender)),
       hint: t.roomBanHint,
       action: t.ban,
-      option:
-        client.features.hasReactionRules && !conversation.settings.keeps_record
-          ? { label: t.removeMessages, detail: t.removeMessagesHint }
-          : undefined,
+      option: !conversation.settings.keeps_record
+        ? { label: t.removeMessages, detail: t.removeMessagesHint }
+        : undefined,
       run: (_, removeMessages) => client.groups.ban(conversation, [message.sender], { removeMessages }),
     });
   const entriesOf = (event: Event) => [

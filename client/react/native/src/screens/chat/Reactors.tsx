@@ -42,7 +42,7 @@ function Reactor({ chat, event, reacted }: Props & { reacted: Reacted }) {
   return (
     <>
       <ListItem label={name} detail={emojis.join(" ")} picture={<UserAvatar id={reacted.user_id} />} />
-      {removableReactions(client, chat, event, emojis).map((emoji) => (
+      {removableReactions(chat, event, emojis).map((emoji) => (
         <ListItem
           key={emoji}
           icon="trash"

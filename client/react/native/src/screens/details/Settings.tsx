@@ -18,9 +18,7 @@ export interface SettingsProps {
   onSignedOut?: () => void;
 }
 
-/**
- * The switch for notification previews. It is hidden until the server reports the setting, which older ones never do.
- */
+/** The switch for notification previews. It is hidden until the server reports the setting. */
 function Previews() {
   const [t, { push }, { attempt }, { state }] = [useTexts(), useClient(), useDialogs(), useConnection()];
   const [isOn, setOn] = useState<boolean>();

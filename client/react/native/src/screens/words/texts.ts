@@ -20,37 +20,9 @@ const SOURCE = { ...ownOf(en) } satisfies { errors: Record<ErrorCode, string>; r
 
 type Source = typeof SOURCE;
 type Values = typeof TEXT_VALUES;
-export type AllTexts = {
+/** All texts, those with arguments as functions. */
+export type Texts = {
   [Key in keyof Source]: Key extends keyof Values ? (...values: Parameters<Values[Key]>) => string : Source[Key];
-};
-
-/** The keys that were added after 0.3.0. They are optional, so that a complete translation for 0.3.0 still compiles. */
-type Later =
-  | ("cannotEncrypt" | "signInTitle" | "video" | "voiceMessage" | "link" | "recordVideo" | "record" | "recording")
-  | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
-  | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban")
-  | ("keyMissing" | "cannotDecrypt" | "reportDiscloses" | "encryptionOn" | "encryptionRefused" | "continuePlain")
-  | ("unreadable" | "askToResend" | "keysAwaited" | "unreadableBy" | "disappearedUnread" | "sendAgain")
-  | ("severalJoined" | "severalLeft" | "blockedMessage" | "show" | "pins" | "deleteChat" | "deleteChatTitle")
-  | ("poll" | "question" | "pollOption" | "multipleAnswers" | "chooseOne" | "chooseSeveral" | "pollClosed" | "voters")
-  | ("votes" | "showVotes" | "hideVotes" | "closePoll" | "closePollTitle" | "closePollHint" | "provisionalResult")
-  | ("browseGroups" | "filterGroups" | "noOpenGroups" | "moreGroups" | "joinGroup")
-  | ("joining" | "openGroup" | "joinForbidden" | "joinGone" | "leaveOpenHint")
-  | ("banLocked" | "searchFurther" | "nameRefused" | "pictureRefused" | "profileSanctioned")
-  | ("viewers" | "follow" | "unfollow" | "sendHeart" | "accessEnded" | "banTitle" | "roomBanHint" | "slowModeTitle")
-  | ("awaitsApproval" | "approvedBy" | "deniedBy" | "sources" | "answer" | "toolStates" | "markdown")
-  | ("removeMessages" | "removeMessagesHint" | "showAll" | "removeReaction" | "openSite")
-  | ("host" | "bot" | "guest" | "guests" | "disabledAccount" | "keepsRecord" | "recordOn" | "recordOff")
-  | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps" | "noReplies");
-type LaterError =
-  | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
-  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab" | "location_not_erased")
-  | ("poll_incomplete" | "poll_duplicate" | "place_incomplete" | "no_position");
-type Lacking<All, Keys extends keyof All> = Omit<All, Keys> & Partial<Pick<All, Keys>>;
-
-/** All texts, those with arguments as functions. `errors.invalid_request` is the former name of `errors.bad_request`. */
-export type Texts = Lacking<Omit<AllTexts, "errors">, Later> & {
-  errors: Lacking<Source["errors"], LaterError> & { invalid_request: string };
 };
 
 /** Any of the texts, as in the JSON files. One with arguments can also be a function. */
@@ -62,7 +34,7 @@ export type Translation = {
 };
 
 /** The keys of the texts that take no arguments. */
-export type Label = { [Key in keyof AllTexts]: AllTexts[Key] extends string ? Key : never }[keyof AllTexts];
+export type Label = { [Key in keyof Texts]: Texts[Key] extends string ? Key : never }[keyof Texts];
 
 /** Hermes has no `Intl.PluralRules`. */
 function formattersOf(locale: string): Formatters {
@@ -94,7 +66,7 @@ function compile(key: keyof Values, message: string, locale: string, fallback?: 
 }
 
 /** `base` with the texts of the translation, which is in the language of `locale`. */
-export function translated<Base extends Partial<AllTexts>>(base: Base, translation: Translation, locale: string) {
+export function translated<Base extends Partial<Texts>>(base: Base, translation: Translation, locale: string) {
   const all: Record<string, unknown> = { ...base };
   checkTranslation(translation, Object.keys(en));
   for (const [key, text] of Object.entries(translation)) {
@@ -104,14 +76,10 @@ export function translated<Base extends Partial<AllTexts>>(base: Base, translati
       all[key] = compile(key as keyof Values, text, locale, all[key] as Sentence);
     else all[key] = text;
   }
-  const texts = all as AllTexts & Texts;
-  const { bad_request, invalid_request } = translation.errors ?? {};
-  const refused = bad_request || invalid_request;
-  if (refused) texts.errors = { ...texts.errors, bad_request: refused, invalid_request: refused };
-  return texts;
+  return all as Texts;
 }
 
 export const BUILT_IN = { en: translated({}, SOURCE, "en"), es: translated({}, ownOf(es) satisfies Source, "es") };
 
 export const english: Texts = BUILT_IN.en;
-export const spanish: Required<Texts> = BUILT_IN.es;
+export const spanish: Texts = BUILT_IN.es;
