@@ -50,17 +50,7 @@ impl Release {
     /// One of its programs. Panics if it is missing.
     pub fn program(self, name: &str) -> PathBuf {
         let path = target_folder().join("releases").join(self.version).join(name);
-        assert!(
-            path.is_file(),
-            "{} is missing: run tests/releases/programs --build --python {}",
-            path.display(),
-            self.version
-        );
+        assert!(path.is_file(), "{} is missing: run tests/releases/programs --build {}", path.display(), self.version);
         path
-    }
-
-    /// A Python interpreter that has its client. Panics if it is missing.
-    pub fn python(self) -> PathBuf {
-        self.program("python")
     }
 }

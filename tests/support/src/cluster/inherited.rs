@@ -1,9 +1,12 @@
 //! Today's processes on the data of a whole cluster of an earlier release: one of the archives that
 //! `tests/releases/README.md` describes.
 
+mod joined;
+
 use std::{
     fs,
     net::{TcpListener, UdpSocket},
+    ops::RangeInclusive,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -11,7 +14,7 @@ use std::{
 use super::{Builder, Cluster, bucket::Bucket, builder::START_LIMIT};
 use crate::{Member, Release, bindings::run, config, eventually_within, postgres, within};
 
-/// In the order of the stores' numbers.
+/// The names of the dumps, in the order of the stores' numbers.
 const DATABASES: [&str; 2] = ["store_a", "store_b"];
 
 /// Where Redis finds what was kept, in the cluster's folder.
@@ -23,7 +26,7 @@ pub struct Inherited {
     pub cluster: Cluster,
     /// What else is in the archive: `check.py`, `clients/dora`, …
     pub files: PathBuf,
-    /// Whoever listens here has the nodes' ports: one test at a time, of all on this machine.
+    /// Whoever listens here has the archive's fixed ports: one test at a time, of all on this machine.
     _turn: TcpListener,
 }
 
@@ -55,9 +58,7 @@ impl Inherited {
         fs::write(cluster.config_path(), moved(&configuration, &cluster)).expect("a file can be written");
         within("an inherited cluster's start", START_LIMIT, async {
             cluster.start_servers().await;
-            for (store, name) in (1..=cluster.shape.stores).zip(DATABASES) {
-                cluster.fill_store(store, &files.join("dumps").join(name).with_extension("sql"));
-            }
+            cluster.load_dumps(&files);
             cluster.start_ours().await;
         })
         .await;
@@ -66,13 +67,31 @@ impl Inherited {
 }
 
 impl Cluster {
-    /// By a dump, which every Postgres reads: a data folder is for one version only.
-    fn fill_store(&self, store: u32, dump: &Path) {
+    /// The numbers of its stores.
+    pub const fn stores(&self) -> RangeInclusive<u32> {
+        1..=self.shape.stores
+    }
+
+    /// Fills the empty stores from an unpacked archive. It has dumps because a data folder fits only one version of Postgres.
+    pub fn load_dumps(&self, files: &Path) {
+        // A dump lacks the replication of a move that is under way. An archive with one has a second script for each store.
+        for extension in ["sql", "replication.sql"] {
+            for (store, name) in self.stores().zip(DATABASES) {
+                let script = files.join("dumps").join(name).with_extension(extension);
+                if extension == "sql" || script.exists() {
+                    self.run_script(store, &script);
+                }
+            }
+        }
+    }
+
+    fn run_script(&self, store: u32, script: &Path) {
         let server = self.address(Member::Postgres);
         let (host, port) = (server.ip().to_string(), server.port().to_string());
         let mut psql = Command::new("psql");
         psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "-h", &host, "-p", &port, "-U", postgres::USER]);
-        run(psql.args(["-d", &config::store_database(store), "-f"]).arg(dump));
+        psql.args(["-v", &format!("source={}", self.dsn(1))]);
+        run(psql.args(["-d", &config::store_database(store), "-f"]).arg(script));
     }
 }
 

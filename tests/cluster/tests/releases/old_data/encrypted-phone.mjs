@@ -2,23 +2,20 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 
 import { KeyDatabase, expoPrimitives } from "../../../../../client/react/encryption/tests/sources.mjs";
 import { internalUserId } from "../../../../../client/typescript/src/model/ids.js";
 import { nodeSqlite } from "../../../../../client/typescript/src/sqlite/index.js";
 import { Encryption } from "../../../../../client/web-encryption/src/index.js";
 import { setPrimitives } from "../../../../../client/web-encryption/src/portable.js";
-import Database from "../../../../sqlite/index.cjs";
 import { folder, openClient } from "./phone.mjs";
 
 const wasm = readFileSync(new URL("../../../../../web/elements/vendor/vodozemac.wasm", import.meta.url));
 setPrimitives(expoPrimitives);
 
 async function openKeyStore(subfolder, userId) {
-  const database = new Database(join(folder, subfolder, "chat-keys.db"));
-  const driver = nodeSqlite(database);
-  // expo-sqlite's `all` also takes statements that return no rows.
-  const all = (sql, values) => driver[database.prepare(sql).reader ? "all" : "run"](sql, values);
+  const driver = nodeSqlite(new DatabaseSync(join(folder, subfolder, "chat-keys.db")));
   const item = join(folder, subfolder, "secure-store.txt");
   const secret = {
     get: async () => (existsSync(item) ? readFileSync(item, "utf8") : null),
@@ -26,7 +23,7 @@ async function openKeyStore(subfolder, userId) {
     set: async (value) => writeFileSync(item, value, { flag: "wx" }),
     remove: () => Promise.reject(new Error("the secure store's item was removed")),
   };
-  return (await KeyDatabase.open({ ...driver, all })).storeOf(internalUserId(userId), secret);
+  return (await KeyDatabase.open(driver)).storeOf(internalUserId(userId), secret);
 }
 
 /** Opens the phone whose files are in this subfolder, and leaves it offline. */

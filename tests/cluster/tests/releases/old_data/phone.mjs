@@ -5,17 +5,15 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { files } from "../../../../../client/typescript/src/files/index.js";
 import { nodeFiles } from "../../../../../client/typescript/src/files/node.js";
 import { Client } from "../../../../../client/typescript/src/index.js";
 import { nodeSqlite, sqliteStorage } from "../../../../../client/typescript/src/sqlite/index.js";
-import Database from "../../../../sqlite/index.cjs";
 
-const { WebSocket } = createRequire(new URL("../../../../../client/typescript/package.json", import.meta.url))("ws");
 const TIMEOUT_MS = 30_000;
 
 export const [folder, url] = process.argv.slice(2);
@@ -25,8 +23,8 @@ export const tokens = JSON.parse(readFileSync(join(folder, "tokens.json"), "utf8
 /** Opens the client whose files are in this subfolder, and leaves it offline. */
 export async function openClient(subfolder, { userId, token, encryption }) {
   const client = await Client.open({
-    ...{ url, userId, token: () => token, platform: "bot", version: "1.0", WebSocket, encryption },
-    storage: sqliteStorage(nodeSqlite(new Database(join(folder, subfolder, "chat.db")))),
+    ...{ url, userId, token: () => token, platform: "bot", version: "1.0", encryption },
+    storage: sqliteStorage(nodeSqlite(new DatabaseSync(join(folder, subfolder, "chat.db")))),
     files: files({ store: nodeFiles(join(folder, subfolder, "chat-files")) }),
   });
   client.on("storage", assert.ifError);

@@ -7,10 +7,11 @@ import { openClient, tokens, until, url } from "./phone.mjs";
 
 const HISTORY = Array.from({ length: 12 }, (_, at) => (at === 2 ? "See you at the café" : `History ${at + 1}`));
 const UNSENT = ["Unsent 1", "Unsent 2", "Unsent file"];
-/** The sample of 0.3.0 and 0.4.0, and that of 0.5.0. */
+/** The sample of 0.3.0 and 0.4.0, that of 0.5.0, and that of 0.6.0. */
 const SAMPLES = [
   { owner: "olga", peer: "pablo", polls: [], fileSeq: 15 },
   { owner: "ulla", peer: "vito", polls: ["📊 Lunch?"], fileSeq: 17 },
+  { owner: "ursula", peer: "victor", polls: ["📊 Lunch?"], fileSeq: 16 },
 ];
 
 const { owner, peer, polls, fileSeq } = SAMPLES.find((sample) => sample.owner in tokens);
