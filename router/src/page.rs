@@ -32,9 +32,8 @@ impl Embedded {
 
     /// Whether pages of every origin may load it. The chat page's own files, with the development sign-in, are not shared.
     fn is_shared(&self) -> bool {
-        let path = self.path.strip_prefix("static/").unwrap_or(self.path);
-        // Earlier releases served the client at `/tertulia-client/`.
-        path == "elements.js" || path.starts_with("elements/") || path.starts_with("tertulia-client/")
+        let path = self.path.trim_prefix("static/");
+        path == "elements.js" || path.starts_with("elements/")
     }
 
     /// Its URLs without a version.
@@ -232,7 +231,6 @@ mod tests {
             "elements/index.js",
             "elements/tertulia-client/index.js",
             "elements/tertulia-client/files/index.js",
-            "tertulia-client/index.js",
         ] {
             let sizes = first_load(&[path]);
             assert!(sizes.contains_key(CLIENT) && sizes[path] < 1_000, "{sizes:?}");

@@ -1,12 +1,17 @@
 //! What a router answers over plain HTTP: its readiness, and the other pages of the client port.
 
-use std::net::SocketAddr;
+use std::{assert_matches, net::SocketAddr};
 
+use tertulia_shard_map::{Change, Level, apply};
 use tertulia_test_support::{HttpResponse, eventually};
+use tertulia_wire::{
+    client::{Format, Reply},
+    cluster::OLDEST,
+};
 
 use crate::fake::{
     self, Cluster,
-    client::{get, user},
+    client::{TestClient, get, hello, token, user},
 };
 
 /// The answer about readiness that has `text` in it.
@@ -28,6 +33,24 @@ async fn a_router_stays_ready_while_it_reaches_any_node_and_warns_of_those_that_
     owner.die().await;
     let away = health(address, r#""warnings":["node 1 is not connected"]"#).await;
     assert!(away.status == 200 && away.body.contains(r#""reasons":[]"#), "{away:?}");
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_router_is_not_ready_and_welcomes_nobody_until_the_cluster_has_the_oldest_supported_level() {
+    let mut cluster = Cluster::start(&["router.hold_ms=500"]).await;
+    cluster.map = fake::map(&cluster.addresses, Level::new(OLDEST.get() - 1));
+    let node = cluster.node(1).await;
+    node.until("the router asks for the map", |memory| !memory.watchers.is_empty()).await;
+    let address = cluster.router.address;
+    let mut client = TestClient::connect(address, Format::Json).await;
+    let id = client.send(&hello(Some(token(address, "ana").await))).await;
+    assert_matches!(client.reply(id).await, Reply::Error(error) if error.retryable);
+    assert_eq!(get(address, "/health/ready").await.status, 503);
+
+    node.publish(apply(Some(&cluster.map), &Change::RaiseLevel { to: OLDEST }).unwrap());
+    health(address, r#""status":"ready""#).await;
+    assert_eq!(TestClient::sign_in(address, "ana", Format::Json).await.1.level, Some(OLDEST));
     cluster.stop().await;
 }
 

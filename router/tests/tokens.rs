@@ -7,12 +7,9 @@ use std::{assert_matches, fs, time::Duration};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
-use tertulia_shard_map::{Change, UserId, apply};
+use tertulia_shard_map::UserId;
 use tertulia_test_support::{HttpResponse, eventually};
-use tertulia_wire::{
-    client::{ErrorCode, Format, Reply},
-    cluster::LEVEL,
-};
+use tertulia_wire::client::{ErrorCode, Format, Reply};
 
 use self::issuer::FakeIssuer;
 use crate::fake::{
@@ -35,10 +32,8 @@ fn token(kid: &str) -> String {
     recorded()[kid]["token"].as_str().unwrap().to_owned()
 }
 
-/// A router and a node at the level that takes any user id.
 async fn start(settings: &[&str]) -> (Cluster, FakeNode) {
-    let mut cluster = Cluster::start(settings).await;
-    cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
+    let cluster = Cluster::start(settings).await;
     let node = cluster.node(1).await;
     (cluster, node)
 }

@@ -2,19 +2,15 @@
 
 use std::assert_matches;
 
-use tertulia_shard_map::{Change, ConversationId, UserId, apply};
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, MessageBody,
     client::{Command, ErrorCode, Format, HistoryQuery, Push, Reply},
-    cluster::{LEVEL, PushItem},
+    cluster::PushItem,
     encode_message,
 };
 
-use crate::fake::{
-    Cluster,
-    client::{TestClient, message},
-    node::event,
-};
+use crate::fake::{Cluster, client::TestClient, node::event};
 
 /// A message from a user whose text no process of this test has read.
 fn from_a_stranger(number: u128) -> EventRecord {
@@ -29,8 +25,7 @@ fn history() -> Command {
 
 #[tokio::test]
 async fn a_user_id_lookup_outage_fails_only_pushes_and_pages_with_that_user() {
-    let mut cluster = Cluster::start(&[]).await;
-    cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
+    let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (mut ana, of_ana) = TestClient::sign_in(cluster.router.address, "ana", Format::Json).await;
     let (mut bea, of_bea) = TestClient::sign_in(cluster.router.address, "bea", Format::Json).await;
@@ -51,22 +46,5 @@ async fn a_user_id_lookup_outage_fails_only_pushes_and_pages_with_that_user() {
     assert_eq!(page.events[0].sender_id, from_a_stranger(1).sender);
     node.push_item(of_ana.session_id, PushItem::Event(from_a_stranger(2)));
     assert_matches!(ana.push().await, Push::New(_));
-    cluster.stop().await;
-}
-
-#[tokio::test]
-async fn external_ids_and_custom_data_are_rejected_below_their_cluster_level() {
-    let cluster = Cluster::start(&["router.hold_ms=300"]).await;
-    let node = cluster.node(1).await;
-    let (mut ana, _) = TestClient::sign_in(cluster.router.address, "ana", Format::Json).await;
-    let id = ana.send(&message(UserId::of_text("42").unwrap(), "t", "too early")).await;
-    let Reply::Error(error) = ana.reply(id).await else { panic!("it was sent") };
-    assert_eq!(error.code, ErrorCode::Unavailable);
-    let custom =
-        serde_json::json!({ "to": UserId::from_u128(7), "temp_id": "c", "content": "hi", "custom": { "a": 1 } });
-    let id = ana.send(&Command::Send(serde_json::from_value(custom).unwrap())).await;
-    let Reply::Error(error) = ana.reply(id).await else { panic!("it was sent") };
-    assert_eq!(error.code, ErrorCode::Unavailable, "every feature of a later level can be retried");
-    assert!(node.memory().appends.is_empty());
     cluster.stop().await;
 }

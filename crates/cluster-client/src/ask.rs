@@ -8,7 +8,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Call, CallReply, ConversationLabel, ProfileRecord, Refusal, TEAMS,
+        Call, CallReply, ConversationLabel, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -58,7 +58,7 @@ impl Routes {
         self.attempt(key, request.into_call(), deadline, trace).await.0.answer_to::<R>()
     }
 
-    /// The label of a conversation that exists or was deleted. `None` also while the cluster's level has no labels.
+    /// The label of a conversation that exists or was deleted.
     pub async fn label(
         &self,
         conversation: ConversationId,
@@ -67,9 +67,6 @@ impl Routes {
     ) -> Result<Option<ConversationLabel>, Unanswered> {
         self.wait_for_map(deadline).await;
         let slot = self.map().ok_or(Unanswered::Hold(HoldReason::NoMap))?.slot_of_conversation(conversation);
-        if self.level() < TEAMS {
-            return Ok(None);
-        }
         let read = call::list::Labels { slot, conversations: vec![conversation] };
         Ok(self.ask(Key::Slot(slot), read, deadline, trace).await?.pop())
     }

@@ -7,7 +7,7 @@
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
-    cluster::{EXTERNAL_IDS_MAX, GUESTS, call},
+    cluster::{EXTERNAL_IDS_MAX, call},
 };
 use tokio::time::Instant;
 
@@ -22,7 +22,8 @@ impl Routes {
         deadline: Instant,
         trace: Option<Trace>,
     ) -> Result<(), Unanswered> {
-        let Some(text) = peer.known_text().filter(|_| self.level() >= GUESTS) else { return Ok(()) };
+        let Some(text) = peer.known_text() else { return Ok(()) };
+        self.wait_for_map(deadline).await;
         let map = self.map().ok_or(Unanswered::Hold(HoldReason::NoMap))?;
         self.store_texts(&[peer], deadline, trace).await?;
         let read = call::UserTexts { slot: map.slot_of_user(peer), users: vec![peer] };

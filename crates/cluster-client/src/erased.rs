@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tertulia_wire::cluster::{
-    ListedErasure, PersonalCall, SAFETY,
+    ListedErasure, PersonalCall,
     call::{self, Request},
 };
 use tokio::time::sleep;
@@ -16,11 +16,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 impl Routes {
     /// Calls every node, and returns the answers that arrive in time.
     pub async fn ask_all_nodes<R: Request<Enum = PersonalCall> + Clone>(&self, request: R) -> Vec<R::Reply> {
-        if self.level() < SAFETY {
-            return Vec::new();
-        }
-        let nodes = self.table().clients.values().filter(|it| it.generation().is_some()).cloned().collect();
-        ask_each(nodes, request, ANSWER_TIMEOUT).await
+        ask_each(self.connected_nodes(), request, ANSWER_TIMEOUT).await
     }
 
     /// Keeps evicting erased users' external ids from the cache. Each erasure evicts only once, because the app may

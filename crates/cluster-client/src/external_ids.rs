@@ -11,11 +11,11 @@ use tertulia_shard_map::{Generations, Slot, UserId, with_missing_texts};
 use tertulia_wire::{
     Trace,
     cluster::{
-        APP_USERS, EXTERNAL_IDS_MAX, Refusal,
+        EXTERNAL_IDS_MAX, Refusal,
         call::{self, Request},
     },
 };
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::{HoldReason, Key, Routes, Unanswered, UsersOfOwner};
 
@@ -90,13 +90,7 @@ impl Routes {
         deadline: Instant,
         trace: Option<Trace>,
     ) -> Result<(), Unanswered> {
-        // A new cluster reaches its level a few seconds after its first start.
-        let mut changes = self.changes();
-        let has_level = async { while self.level() < APP_USERS && changes.changed().await.is_ok() {} };
-        if timeout_at(deadline, has_level).await.is_err() {
-            let reason = if self.map().is_some() { HoldReason::Level } else { HoldReason::NoMap };
-            return Err(Unanswered::Hold(reason));
-        }
+        self.wait_for_map(deadline).await;
         // Fetch the ids whose text is unknown here: it was never given, or was evicted while the call waited.
         let unknown: Vec<UserId> = users.iter().copied().filter(|user| user.known_text().is_none()).collect();
         self.fetch_texts(&unknown, trace).await?;

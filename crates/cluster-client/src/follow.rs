@@ -14,7 +14,7 @@ use tertulia_runtime::{
     tasks::{Supervisor, TaskSpec},
 };
 use tertulia_shard_map::{ClusterId, MapVersion, NodeId, ShardMap};
-use tertulia_wire::cluster::{Notice, call};
+use tertulia_wire::cluster::{Notice, OLDEST, call};
 use tokio::{
     sync::{Notify, watch},
     time::{sleep, sleep_until},
@@ -201,6 +201,10 @@ impl MapSubscriber {
         let current = self.routes.map().map(|map| (map.cluster(), map.version()));
         match consider(current, map.cluster(), map.version()) {
             Offered::Known => {}
+            // Nothing can be served until the nodes have raised the level. Without a map, this process is not ready.
+            Offered::Newer if map.level() < OLDEST => {
+                tracing::info!(cluster_level = %map.level(), needed = %OLDEST, "waiting for the cluster level to rise");
+            }
             Offered::Newer => self.replace(map),
             Offered::Foreign => {
                 metrics::counter!(MAPS_REFUSED, "reason" => "foreign_cluster").increment(1);

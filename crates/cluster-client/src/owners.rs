@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, stream};
 use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::{
-    Trace,
-    cluster::{ACROSS_SLOTS, call::Request},
-};
+use tertulia_wire::{Trace, cluster::call::Request};
 use tokio::time::Instant;
 
 use crate::{HoldReason, Key, Routes, Unanswered, routes::count_retry};
@@ -30,8 +27,7 @@ impl Routes {
         let mut groups: BTreeMap<_, Vec<UserId>> = BTreeMap::new();
         for &user in users {
             let slot = map.slot_of_user(user);
-            let owner = map.owner(slot).filter(|_| map.level() >= ACROSS_SLOTS);
-            groups.entry(owner.map(|it| (it.node, it.store)).ok_or(slot)).or_default().push(user);
+            groups.entry(map.owner(slot).map(|it| (it.node, it.store)).ok_or(slot)).or_default().push(user);
         }
         let call = |users: &[UserId]| UsersOfOwner { slot: map.slot_of_user(users[0]), users: users.to_vec() };
         Some(groups.values().flat_map(|users| users.chunks(max)).map(call).collect())

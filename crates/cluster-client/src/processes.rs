@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use tertulia_runtime::{report::keep_reporting, rpc::Client};
+use tertulia_runtime::report::keep_reporting;
 use tertulia_shard_map::RouterId;
-use tertulia_wire::cluster::{Check, ProcessFacts, ProcessReport, TOPOLOGY, call};
+use tertulia_wire::cluster::{Check, ProcessFacts, ProcessReport, call};
 
 use crate::{Offers, Routes, ask::ask_each};
 
@@ -23,17 +23,17 @@ impl Routes {
         describe: impl Fn() -> D,
     ) {
         let changes = self.changes();
-        let reporting = keep_reporting(report, || self.nodes_with_directory(), changes);
+        let reporting = keep_reporting(report, || self.connected_nodes(), changes);
         let checking = async {
             loop {
                 offers.check_wanted.notified().await;
-                ask_each(self.nodes_with_directory(), call::processes::Findings(check().await), ANSWER_TIMEOUT).await;
+                ask_each(self.connected_nodes(), call::processes::Findings(check().await), ANSWER_TIMEOUT).await;
             }
         };
         let describing = async {
             loop {
                 offers.facts_wanted.notified().await;
-                ask_each(self.nodes_with_directory(), describe().await, ANSWER_TIMEOUT).await;
+                ask_each(self.connected_nodes(), describe().await, ANSWER_TIMEOUT).await;
             }
         };
         tokio::join!(reporting, checking, describing);
@@ -41,13 +41,8 @@ impl Routes {
 
     /// The client ports of the routers that are connected to nodes. `None` if no node answers.
     pub async fn routers(&self) -> Option<BTreeMap<RouterId, String>> {
-        let nodes = self.nodes_with_directory().into_iter().take(NODES_ASKED).collect();
+        let nodes = self.connected_nodes().into_iter().take(NODES_ASKED).collect();
         let answers = ask_each(nodes, call::processes::Routers, ANSWER_TIMEOUT).await;
         (!answers.is_empty()).then(|| answers.into_iter().flatten().collect())
-    }
-
-    fn nodes_with_directory(&self) -> Vec<Client> {
-        let has_directory = self.level() >= TOPOLOGY;
-        self.table().clients.values().filter(|node| has_directory && node.generation().is_some()).cloned().collect()
     }
 }

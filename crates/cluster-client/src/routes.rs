@@ -12,7 +12,11 @@ use tertulia_runtime::{
     telemetry::{Recurring, Trouble},
 };
 use tertulia_shard_map::{ConversationId, Epoch, Level, MapVersion, NodeId, ShardMap, Slot, SlotCount, UserId};
-use tertulia_wire::{Trace, client::EncryptionPolicy, cluster::Call};
+use tertulia_wire::{
+    Trace,
+    client::EncryptionPolicy,
+    cluster::{Call, OLDEST},
+};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout_at},
@@ -160,8 +164,9 @@ impl Routes {
         Some(by_slot)
     }
 
+    /// The cluster's level. It is never below [`OLDEST`], because the map of such a cluster is not installed.
     pub fn level(&self) -> Level {
-        self.table.load().map.as_ref().map_or(Level::ZERO, |map| map.level())
+        self.table.load().map.as_ref().map_or(OLDEST, |map| map.level())
     }
 
     pub fn version(&self) -> MapVersion {
@@ -202,6 +207,12 @@ impl Routes {
 
     pub(super) fn table(&self) -> Guard<Arc<Table>> {
         self.table.load()
+    }
+
+    /// Empty until there is a map.
+    pub(super) fn connected_nodes(&self) -> Vec<Client> {
+        let table = self.table.load();
+        table.clients.values().filter(|node| table.map.is_some() && node.generation().is_some()).cloned().collect()
     }
 
     pub(super) fn newest_known(&self) -> watch::Receiver<MapVersion> {
@@ -247,8 +258,7 @@ impl Routes {
             Ok(target) => target,
             Err(reason) => return (AttemptOutcome::Hold { reason, newer: None }, None),
         };
-        let level = call.level();
-        if level > Level::ZERO && level > self.level() {
+        if call.level() > self.level() {
             return (AttemptOutcome::Hold { reason: HoldReason::Level, newer: None }, None);
         }
         let left = deadline.saturating_duration_since(Instant::now());

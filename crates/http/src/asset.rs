@@ -74,7 +74,7 @@ pub fn files_below(root: &Path) -> io::Result<Vec<String>> {
     while let Some(folder) = folders.pop() {
         for entry in folder.read_dir()? {
             let path = entry?.path();
-            let name = path.strip_prefix(root).unwrap_or(&path).to_string_lossy().into_owned();
+            let name = path.trim_prefix(root).to_string_lossy().into_owned();
             if name.starts_with('.') || NOT_SERVED.contains(&name.as_str()) {
                 continue;
             }

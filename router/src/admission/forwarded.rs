@@ -31,7 +31,7 @@ pub(super) fn client(peer: IpAddr, headers: &HeaderMap, name: &str, trusted: &[N
 
 /// Parses an address. Some proxies append the port.
 fn address(entry: &str) -> Option<IpAddr> {
-    let bare = entry.strip_prefix('[').and_then(|entry| entry.strip_suffix(']')).unwrap_or(entry);
+    let bare = entry.strip_circumfix('[', ']').unwrap_or(entry);
     bare.parse().ok().or_else(|| entry.parse::<SocketAddr>().ok().map(|address| address.ip()))
 }
 

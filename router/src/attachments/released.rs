@@ -6,7 +6,7 @@ use futures_util::{StreamExt, stream};
 use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{
-    RELEASED_FILES_MAX, ReleasedFile, RetentionReply, SAFETY,
+    RELEASED_FILES_MAX, ReleasedFile, RetentionReply,
     call::{self, Request},
 };
 use tokio::time::{Instant, sleep};
@@ -70,7 +70,7 @@ impl Attachments {
 }
 
 fn a_slot_of_each_node(routes: &Routes) -> Vec<Slot> {
-    let Some(map) = routes.map().filter(|map| map.level() >= SAFETY) else { return Vec::new() };
+    let Some(map) = routes.map() else { return Vec::new() };
     let owners = map.slot_count().slots().filter_map(|slot| Some((map.owner(slot)?.node, slot)));
     BTreeMap::from_iter(owners).into_values().collect()
 }

@@ -1,11 +1,11 @@
 //! Checks a token's team against its account's (ADR 63).
 
-use tertulia_cluster_client::{HoldReason, Routes, Unanswered};
+use tertulia_cluster_client::{Routes, Unanswered};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{ErrorCode, ErrorReply},
-    cluster::{ProfileRecord, TEAMS},
+    cluster::ProfileRecord,
     teams::team_record,
 };
 use tokio::time::Instant;
@@ -58,9 +58,6 @@ impl TeamClaim {
             return Ok(None);
         }
         let profile = routes.profile(user, deadline, trace).await?;
-        if routes.level() < TEAMS {
-            return Err(Unanswered::Hold(HoldReason::Level));
-        }
         let stored = profile.as_ref().and_then(ProfileRecord::team);
         if let (Self::Named(team), None) = (self, stored)
             && routes.profile(team_record(team), deadline, trace).await?.is_some_and(|it| it.disabled)

@@ -15,8 +15,7 @@ use tertulia_wire::{
         RoleChange, SendMessage, SendTarget, UpdateConversation, ValidSend, answer_temp_id,
     },
     cluster::{
-        APP_RULES, Action, AnswerResponse, Append, AppendFacts, Appended, Authority, Block, BlockChange, COUNTS, Call,
-        CallReply, Keep, OPEN_FIELDS,
+        Action, AnswerResponse, Append, AppendFacts, Appended, Authority, Block, BlockChange, Call, CallReply, Keep,
     },
     decode_message, encode_message,
 };
@@ -179,10 +178,7 @@ pub(super) fn message(
     let valid = validate(caller, receipts, command)?;
     check_new_answer(&valid)?;
     let mut facts = facts(&valid.body, valid.thread);
-    if silent || if_last_message_no.is_some() {
-        let level = valid.body.level().max(APP_RULES);
-        facts.change(|it| (it.level, it.silent, it.if_last_message_no) = (level, silent, if_last_message_no));
-    }
+    facts.change(|it| (it.silent, it.if_last_message_no) = (silent, if_last_message_no));
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),
         SendTarget::User(peer) => (DirectPair::new(caller.user, peer).conversation_id(), Some(peer)),
@@ -269,7 +265,8 @@ fn validate_seen(receipts: &Receipts, message: SendMessage) -> Result<ValidSend,
 }
 
 fn facts(body: &MessageBody, thread: Option<EventId>) -> Open<AppendFacts> {
-    let level = if thread.is_some() { body.level().max(OPEN_FIELDS) } else { body.level() };
+    // The level also marks a body with hints, which the owner leaves out of the stored hash.
+    let level = body.level();
     Open::new(AppendFacts { level, thread, mentions_all: body.mentions_all, ..AppendFacts::default() })
 }
 
@@ -284,7 +281,7 @@ pub(super) fn react(caller: &Caller, command: ReactToMessage) -> Result<Planned,
     let action = Action::React { message: command.message_id, emoji: command.emoji, change: command.change };
     let mut append = append(caller, command.conversation_id, command.temp_id, action);
     if let Some(user) = command.user_id.filter(|user| *user != caller.user) {
-        append.facts = Open::new(AppendFacts { level: COUNTS, reaction_of: Some(user), ..AppendFacts::default() });
+        append.facts = Open::new(AppendFacts { reaction_of: Some(user), ..AppendFacts::default() });
     }
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
@@ -305,11 +302,7 @@ pub(super) fn create(caller: &Caller, command: CreateConversation) -> Result<Pla
     let settings = command.settings.unwrap_or_default();
     let mut append = append(caller, conversation, command.temp_id, action);
     if !settings.is_empty() {
-        append.facts = Open::new(AppendFacts {
-            level: settings.level().max(APP_RULES),
-            settings: Open::new(settings),
-            ..AppendFacts::default()
-        });
+        append.facts = Open::new(AppendFacts { settings: Open::new(settings), ..AppendFacts::default() });
     }
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
@@ -334,7 +327,7 @@ pub(super) fn ban(caller: &Caller, mut command: MembersChange) -> Result<Planned
     command.validate()?;
     let mut append = append(caller, command.conversation_id, command.temp_id, Action::Ban { users: command.user_ids });
     if removes_messages {
-        append.facts = Open::new(AppendFacts { level: COUNTS, removes_messages, ..AppendFacts::default() });
+        append.facts = Open::new(AppendFacts { removes_messages, ..AppendFacts::default() });
     }
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
@@ -358,7 +351,7 @@ pub(super) fn leave(caller: &Caller, command: LeaveConversation) -> Result<Plann
 pub(super) fn update(caller: &Caller, command: UpdateConversation) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = match command.change {
-        // A change of only the name becomes a rename event, which older clients understand too.
+        // A change of only the name becomes a rename event.
         ConversationChange {
             name: Some(name),
             settings: None,

@@ -55,7 +55,7 @@ pub async fn execute(
     }
     let (mut reply, left) = match command {
         Command::Ping => (Reply::Pong, None),
-        command => match plan(caller, receipts, command.lowered_to(routes.level())) {
+        command => match plan(caller, receipts, command) {
             Ok(planned) => run(routes, limits, screen, planned, deadline, trace).await,
             Err(error) => (Reply::Error(error), None),
         },

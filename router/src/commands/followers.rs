@@ -4,7 +4,7 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     client::RoomAudience,
-    cluster::{FollowAction, FollowChange, InboxPosition, InboxRead, Person, ROOMS, Refusal, call::rooms},
+    cluster::{FollowAction, FollowChange, InboxPosition, InboxRead, Person, Refusal, call::rooms},
     limits::GROUP_CHANGE_USERS_MAX,
 };
 
@@ -41,7 +41,7 @@ impl Steps<'_> {
         action: FollowAction,
         user: UserId,
     ) -> Result<(), Failure> {
-        if !self.may_be_room(room).await {
+        if room.is_direct() {
             return Ok(());
         }
         match self.change_followers(room, action, &[user]).await {
@@ -81,7 +81,7 @@ impl Steps<'_> {
     /// The followers who have a grant, if the conversation is a room that admits others too.
     pub async fn followers_with_unneeded_grant(&self, room: ConversationId) -> Result<Vec<UserId>, Failure> {
         let (key, mut after, mut found) = (Key::Conversation(room), None, Vec::new());
-        if !self.may_be_room(room).await {
+        if room.is_direct() {
             return Ok(found);
         }
         match self.rules_for(room, Vec::new()).await {
@@ -96,11 +96,6 @@ impl Steps<'_> {
             let people = self.people(&page, room).await?.into_iter();
             found.extend(people.filter(|it| it.has_grants() && !it.is_disabled).map(|it| it.named));
         }
-    }
-
-    async fn may_be_room(&self, room: ConversationId) -> bool {
-        self.routes.wait_for_map(self.deadline).await;
-        !room.is_direct() && self.routes.map().is_none_or(|map| map.level() >= ROOMS)
     }
 
     /// Also the users who have never signed in.

@@ -10,7 +10,7 @@ use std::{
 
 use futures_util::{StreamExt, future::OptionFuture, stream};
 use serde::Serialize;
-use tertulia_cluster_client::{HoldReason, Key};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
     client::{
@@ -18,9 +18,9 @@ use tertulia_wire::{
         PreviewQuery, ReactionPage, ReactionsQuery, Reply, SyncPage,
     },
     cluster::{
-        APP_DATA, APP_RULES, BlocksRead, CallReply, ConversationRead, ConversationView, FramedReply, GroupSize,
-        InboxRead, InboxRow, LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal,
-        SyncRead, UnreadSpan,
+        BlocksRead, CallReply, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRead, InboxRow,
+        LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead,
+        UnreadSpan,
         call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX, PREVIEW_PAGE_BYTES, PREVIEW_TEXT_BYTES},
@@ -207,7 +207,7 @@ impl Steps<'_> {
         let may_be_empty =
             |row: &&InboxRow| row.left_seq.is_none() && (row.last_message_no.get() == 0 || was_deleted(row));
         let spans: Vec<_> = rows.iter().filter(may_be_empty).map(UnreadSpan::of).collect();
-        if spans.is_empty() || self.routes.level() < APP_DATA {
+        if spans.is_empty() {
             return Vec::new();
         }
         let found = self.briefly().previews(&spans, |spans| call::list::Previews { user, spans }).await;
@@ -222,9 +222,6 @@ impl Steps<'_> {
 
     /// The badge count for a page of conversations. `None` if it is not available in time.
     pub async fn badge_of_page(&self, user: UserId) -> Option<u64> {
-        if self.routes.level() < APP_RULES {
-            return None;
-        }
         self.briefly().badge(user).await.ok()
     }
 
@@ -249,9 +246,6 @@ impl Steps<'_> {
         let record = self.ask(key, read).await?;
         if matches!(record.view, ConversationView::Group { size: GroupSize::Large, .. }) {
             return Err(Failure::Refused(Refusal::NotAllowed("a large group does not show who is online".into())));
-        }
-        if self.routes.level() < APP_RULES {
-            return Err(Failure::Hold(HoldReason::Level));
         }
         let mut members: Vec<UserId> = Vec::new();
         let is_hidden = reader != Reader::App && record.settings.get().is_some_and(|it| it.closed);

@@ -3,8 +3,8 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::cluster::{
-    APP_OWNERSHIP, Action, Append, Appended, Authority, BANS, FORMER_IDS_MAX, FollowAction, MembersRead, Person, ROOMS,
-    Reader, Refusal, Remove, TEAMS, call, server_temp_id,
+    Action, Append, Appended, Authority, FORMER_IDS_MAX, FollowAction, MembersRead, Person, Reader, Refusal, Remove,
+    call, server_temp_id,
 };
 
 use super::{Failure, steps::Steps};
@@ -22,13 +22,9 @@ impl Steps<'_> {
     /// Sends an append, with its people if the owner needs them.
     pub async fn append(&self, mut append: Append) -> Result<Appended, Failure> {
         if concerns_bans(&append)
-            && (matches!(append.action, Action::Ban { .. })
-                || self.first_ban(append.conversation, None).await?.is_some())
+            && (matches!(append.action, Action::Ban { .. }) || self.has_bans(append.conversation).await?)
         {
             self.add_people(&mut append).await?;
-            if self.routes.level() < APP_OWNERSHIP {
-                self.resolve_for_older_nodes(&mut append).await?;
-            }
         }
         let removal = removal_after(&append);
         let answer = match self.ask(Key::Conversation(append.conversation), append.clone()).await {
@@ -47,12 +43,9 @@ impl Steps<'_> {
         answer
     }
 
-    /// Treats a follower's leave as an unfollow, because clients of 0.4 have no command for that. It creates no event
-    /// to acknowledge, so the answer is `no_change`, which those clients take as success.
+    /// Treats a follower's leave as an unfollow. It creates no event to acknowledge, so the answer is `no_change`, which
+    /// clients take as success.
     async fn stop_following(&self, leave: &Append) -> Result<Option<Refusal>, Failure> {
-        if self.routes.level() < ROOMS {
-            return Ok(None);
-        }
         match self.change_followers(leave.conversation, FollowAction::Stop, &[leave.sender]).await {
             Ok(left_out) if !left_out.is_empty() => {
                 Ok(Some(Refusal::NoChange("you no longer follow this room".into())))
@@ -70,7 +63,6 @@ impl Steps<'_> {
             let unwilling = self.unwilling(append.sender, &append.mentioned_in_group()).await?;
             append.facts.change(|facts| facts.unwilling.extend(unwilling));
         }
-        append.facts.change(|facts| facts.level = facts.level.max(TEAMS));
         let conversation = append.conversation;
         for _ in 0..MEMBER_LOOK_UPS_MAX {
             match self.ask(Key::Conversation(conversation), append.clone()).await {
@@ -88,39 +80,15 @@ impl Steps<'_> {
         Err(Failure::Refused(Refusal::NotServing))
     }
 
-    /// Nodes of 0.4.0 ignore `people`, and compare only the ids that they are given.
-    async fn resolve_for_older_nodes(&self, append: &mut Append) -> Result<(), Failure> {
-        let mut merged = append.people().unwrap_or_default().to_vec();
-        merged.retain(|it| !it.former_ids.is_empty() && append.action.users().contains(&it.named));
-        for Person { named, id, former_ids, .. } in merged {
-            match &mut append.action {
-                Action::Ban { users } => users.iter_mut().filter(|it| **it == named).for_each(|it| *it = id),
-                Action::Unban { .. } => {
-                    append.facts.change(|it| it.former_ids.extend(former_ids.into_iter().chain([id])))
-                }
-                _ => {
-                    for former in former_ids {
-                        let before = former.to_u128().checked_sub(1).map(UserId::from_u128);
-                        if self.first_ban(append.conversation, before).await? == Some(former) {
-                            append.facts.change(|it| it.unwilling.push(id));
-                        }
-                    }
-                }
-            }
+    async fn has_bans(&self, conversation: ConversationId) -> Result<bool, Failure> {
+        if conversation.is_direct() {
+            return Ok(false);
         }
-        Ok(())
-    }
-
-    async fn first_ban(&self, conversation: ConversationId, after: Option<UserId>) -> Result<Option<UserId>, Failure> {
-        self.routes.wait_for_map(self.deadline).await;
-        if self.routes.level() < BANS || conversation.is_direct() {
-            return Ok(None);
-        }
-        let read = MembersRead { conversation, reader: Reader::App, after, limit: 1 };
+        let read = MembersRead { conversation, reader: Reader::App, after: None, limit: 1 };
         match self.ask(Key::Conversation(conversation), call::list::Bans { read }).await {
-            Ok(page) => Ok(page.bans.first().map(|it| it.user_id)),
+            Ok(page) => Ok(!page.bans.is_empty()),
             // Ignore the refusal here: the command that follows gets the right one for its sender.
-            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(None),
+            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(false),
             Err(failure) => Err(failure),
         }
     }

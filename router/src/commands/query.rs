@@ -10,8 +10,8 @@ use tertulia_wire::{
         ValidHistory,
     },
     cluster::{
-        APP_USERS, BlocksRead, Call, ConversationRead, FramedCommand, HistoryFrom, HistoryRange, HistoryRead, Mark,
-        MembersRead, SetProfile, SyncRead, ThreadRead, ThreadsRead, Typing,
+        BlocksRead, Call, ConversationRead, FramedCommand, HistoryFrom, HistoryRange, HistoryRead, Mark, MembersRead,
+        SetProfile, SyncRead, ThreadRead, ThreadsRead, Typing,
     },
 };
 
@@ -136,7 +136,7 @@ pub(super) fn blocks(caller: &Caller, command: &ListBlocks) -> Result<Planned, E
 
 pub(super) fn relay(caller: &Caller, command: Relayed) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let origin = (command.description().level >= APP_USERS).then(|| Box::new(caller.origin));
+    let origin = Some(Box::new(caller.origin));
     let asked = if matches!(command, Relayed::SignOut(_)) { ReplyContext::SignOut } else { ReplyContext::Relayed };
     let (user, command) = (caller.user, FramedCommand(Box::new(command)));
     Ok(call(Key::User(user), Call::Relay { user, command, origin }, asked))

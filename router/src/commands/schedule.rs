@@ -4,7 +4,7 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{CancelSchedule, ErrorReply, ListSchedule, Schedule, ScheduledMessage, SendMessage, SetSchedule},
-    cluster::{Action, Call, SCHEDULED_CONDITIONS, ScheduleChange, ScheduledAppend},
+    cluster::{Action, Call, ScheduleChange, ScheduledAppend},
     decode_message,
 };
 
@@ -13,11 +13,7 @@ use crate::attachments::Receipts;
 
 pub(super) fn set(caller: &Caller, receipts: Option<&Receipts>, command: SetSchedule) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let has_condition = command.message.if_last_message_no.is_some();
-    let (mut append, _) = event::message(caller, receipts, command.message)?;
-    if has_condition {
-        append.facts.change(|facts| facts.level = facts.level.max(SCHEDULED_CONDITIONS));
-    }
+    let (append, _) = event::message(caller, receipts, command.message)?;
     Ok(change(ScheduleChange::Set { append, send_at_ms: command.send_at_ms }))
 }
 

@@ -9,9 +9,7 @@ use tertulia_shard_map::EventId;
 use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
     client::{ErrorReply, Moderation, ModerationKind},
-    cluster::{
-        Action, Append, Approach, Call, CallReply, Refusal, SAFETY, ScheduleChange, StrangersRead, Treatment, call,
-    },
+    cluster::{Action, Append, Approach, Call, CallReply, Refusal, ScheduleChange, StrangersRead, Treatment, call},
     decode_message, encode_message,
     reports::ReportOutcome,
 };
@@ -76,9 +74,6 @@ impl Screened {
             Ok(Some(error)) => (Some(Stop::Forbidden(error)), None),
             Err(failure) => return Outcome::Failed(failure),
         };
-        if (stop.is_some() || masked.is_some()) && steps.routes.level() < SAFETY {
-            return Outcome::Failed(Failure::Stopped(Box::new(cannot_check())));
-        }
         let mut append = self.append.clone();
         if !self.objection.former_ids.is_empty() {
             append.facts.change(|facts| facts.former_ids.clone_from(&self.objection.former_ids));

@@ -9,8 +9,8 @@ use tertulia_wire::{
     client::{EncryptionPolicy, Invitation, Kept, KeptChange, Readability, UnreadableRange, WhoAddsMe},
     cluster::{
         Action, Append, Appended, Authority, Block, BlockChange, BlocksRead, Call, CallReply, ConversationRead, Keep,
-        LIST_ITEMS_MAX, Mark, Mute, OPEN_FIELDS, ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange,
-        SetNotifications, ThreadRead, ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
+        LIST_ITEMS_MAX, Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
+        ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
     decode_message,
@@ -99,12 +99,8 @@ impl Steps<'_> {
 
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
         let mut append = append.clone();
-        self.routes.wait_for_map(self.deadline).await;
-        // The action's own level counts too, because the command is held until the cluster reaches it.
-        if self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
-            let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
-            append.facts.change(|facts| facts.unwilling.extend(unwilling));
-        }
+        let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
+        append.facts.change(|facts| facts.unwilling.extend(unwilling));
         self.append(append).await
     }
 
@@ -266,10 +262,6 @@ impl Steps<'_> {
     /// Fails if the conversation requires encryption. The router checks this for text stored in the user's slot, whose
     /// owner does not know the conversation's settings.
     async fn allow_plain_text(&self, user: UserId, conversation: ConversationId) -> Result<(), Failure> {
-        self.routes.wait_for_map(self.deadline).await;
-        if self.routes.level() < REQUIRED_ENCRYPTION {
-            return Ok(());
-        }
         let read = ConversationRead { conversation, reader: Reader::Member(user) };
         let own = match self.ask(Key::Conversation(conversation), read).await {
             Ok(found) => found.settings.value().encryption_policy(),
@@ -285,7 +277,7 @@ impl Steps<'_> {
     /// Changes notification settings, and copies a mute to the inbox row. The mute also applies if there is no row yet.
     async fn set_notifications(&self, change: &SetNotifications) -> Result<(), Failure> {
         self.ask(Key::User(change.user), change.clone()).await?;
-        let Some(Mute { conversation, until_ms }) = change.mute.filter(|_| self.routes.level() >= OPEN_FIELDS) else {
+        let Some(Mute { conversation, until_ms }) = change.mute else {
             return Ok(());
         };
         let muted = KeptChange { muted_until_ms: Some(until_ms), ..KeptChange::default() };

@@ -326,3 +326,12 @@ fn an_answer_of_the_wrong_type_becomes_an_internal_error() {
     let Reply::Error(error) = ReplyContext::Sync.reply(Outcome::Answered(CallReply::Detach)) else { panic!() };
     assert_eq!(error.code, ErrorCode::Internal);
 }
+
+/// The owner leaves hints out of the stored hash only if the append has facts.
+#[test]
+fn only_a_message_with_hints_needs_facts() {
+    let has_facts = |message| event::message(&member(), None, message).unwrap().0.facts.get().is_some();
+    let link = serde_json::json!({ "url": "https://example.org/", "title": "An example" });
+    assert!(has_facts(SendMessage { link: serde_json::from_value(link).unwrap(), ..send() }));
+    assert!(!has_facts(send()));
+}

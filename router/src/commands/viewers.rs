@@ -4,7 +4,7 @@
 use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::cluster::{COUNTS, Call, CallReply, ROOMS, Reader, Refusal, RoomRules, ThreadRead, call};
+use tertulia_wire::cluster::{Call, CallReply, Reader, Refusal, RoomRules, ThreadRead, call};
 
 use super::{Failure, Steps};
 
@@ -26,7 +26,7 @@ impl Steps<'_> {
 
     /// The reader as a viewer. Fails as `NotFound` unless the conversation is a room that admits them.
     pub(super) async fn viewer(&self, room: ConversationId, reader: Reader) -> Result<Reader, Failure> {
-        let user = reader.user().filter(|_| !room.is_direct() && self.routes.level() >= ROOMS).ok_or(NOT_FOUND)?;
+        let user = reader.user().filter(|_| !room.is_direct()).ok_or(NOT_FOUND)?;
         let person = self.routes.profile(user, self.deadline, self.trace).await?.ok_or(NOT_FOUND)?.person(user, room);
         let rules = self.rules_for(room, person.ids().copied().collect()).await?;
         if rules.admit(&person, unix_ms()) { Ok(Reader::Viewer(user)) } else { Err(NOT_FOUND) }
@@ -34,9 +34,6 @@ impl Steps<'_> {
 
     /// Fetches a room's rules. They include the bans of these ids, but may omit other bans.
     pub async fn rules_for(&self, room: ConversationId, ids: Vec<UserId>) -> Result<RoomRules, Failure> {
-        match self.routes.level() >= COUNTS {
-            true => self.ask(Key::Conversation(room), call::rooms::RulesFor { room, ids }).await,
-            false => self.ask(Key::Conversation(room), call::rooms::Rules { room }).await,
-        }
+        self.ask(Key::Conversation(room), call::rooms::RulesFor { room, ids }).await
     }
 }

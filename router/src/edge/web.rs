@@ -97,7 +97,10 @@ fn findings(web: &Web) -> HealthState {
         reasons.push("the router is stopping".to_owned());
     }
     if !health.has_map {
-        reasons.push("there is no shard map yet: no node can be reached, or the cluster is not initialised".to_owned());
+        reasons.push(
+            "there is no shard map yet: no node can be reached, or the cluster is not initialised or not upgraded"
+                .to_owned(),
+        );
     } else if !health.reaches_a_node {
         reasons.push("no node is connected".to_owned());
     }

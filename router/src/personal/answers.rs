@@ -12,7 +12,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_wire::{
     EventKind, EventRecord,
     cluster::{
-        Action, Authority, CallReply, ErasedRows, HistoryRange, HistoryRead, LiveAction, LiveCall, Reader, TURNS, call,
+        Action, Authority, CallReply, ErasedRows, HistoryRange, HistoryRead, LiveAction, LiveCall, Reader, call,
         erasure_temp_id, removed,
     },
     decode_message,
@@ -71,9 +71,6 @@ impl Attempt {
         questions: &Questions,
     ) -> anyhow::Result<Vec<AnswerMessage>> {
         let calls = &self.context.calls;
-        if calls.map()?.level() < TURNS {
-            return Ok(Vec::new());
-        }
         if !questions.ids.is_empty() {
             self.await_writers(conversation, questions).await?;
         }

@@ -2,15 +2,15 @@
 
 use std::{sync::Arc, time::Duration};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use tertulia_cluster_client::{AttemptOutcome, Key, Routes};
 use tertulia_shard_map::{ConversationId, Seq, ShardMap, Slot, UserId};
 use tertulia_wire::{
     EventRecord,
     client::ProfileFields,
     cluster::{
-        ANSWERS, Append, Call, CallReply, ConversationLabel, FollowAction, InboxPosition, InboxRead, InboxRow,
-        Involvement, PersonalJob, PersonalJobKind, ProfileRecord, Refusal,
+        Append, Call, CallReply, ConversationLabel, FollowAction, InboxPosition, InboxRead, InboxRow, Involvement,
+        PersonalJob, PersonalJobKind, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -127,14 +127,12 @@ impl Calls {
         }
     }
 
-    /// The labels of a slot's conversations. Empty below the level at which one can belong to a user.
+    /// The labels of a slot's conversations.
     pub async fn labels(&self, slot: Slot, involvements: &[Involvement]) -> anyhow::Result<Vec<ConversationLabel>> {
         let mut labels = Vec::new();
-        if self.map()?.level() >= ANSWERS {
-            for some in involvements.chunks(LABELS_AT_ONCE) {
-                let conversations = some.iter().map(|it| it.conversation).collect();
-                labels.extend(self.ask(Key::Slot(slot), call::list::Labels { slot, conversations }).await?);
-            }
+        for some in involvements.chunks(LABELS_AT_ONCE) {
+            let conversations = some.iter().map(|it| it.conversation).collect();
+            labels.extend(self.ask(Key::Slot(slot), call::list::Labels { slot, conversations }).await?);
         }
         Ok(labels)
     }
@@ -150,10 +148,7 @@ impl Calls {
     }
 
     pub async fn updates(&self, conversation: ConversationId, after: Seq) -> anyhow::Result<LogPage> {
-        let read = call::personal::Updates { conversation, after };
-        let level = read.clone().into_enum().level();
-        ensure!(self.map()?.level() >= level, "this needs a cluster at level {level}");
-        self.ask(Key::Conversation(conversation), read).await
+        self.ask(Key::Conversation(conversation), call::personal::Updates { conversation, after }).await
     }
 }
 

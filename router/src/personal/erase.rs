@@ -56,7 +56,7 @@ impl Attempt {
             }
             self.searched(done + 1, slots.len());
         }
-        // This step can fail during an upgrade. Its error is returned later, so that the other steps still run.
+        // An error of this step is returned later, so that the other steps still run.
         let settings = self.erase_settings(settings).await;
         self.erase_answers(&answers).await?;
         self.delete_owned(&labels).await?;

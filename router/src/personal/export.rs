@@ -13,7 +13,7 @@ use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     client::{ClientEventKind, Event, HasContent},
     cluster::{
-        Action, AfterSave, BlocksRead, ExportPart, MOBILE, Reader, WrittenSetting,
+        Action, AfterSave, BlocksRead, ExportPart, Reader, WrittenSetting,
         call::{self, Request},
     },
     decode_message,
@@ -151,9 +151,6 @@ impl Export<'_> {
 
     /// Exports push attempts. Their errors are omitted, because they describe the cluster's setup.
     async fn push_attempts(&mut self) -> anyhow::Result<()> {
-        if self.attempt.context.calls.map()?.level() < MOBILE {
-            return Ok(());
-        }
         for it in self.ask(call::notify::Attempts { user: self.user }).await? {
             let (conversation, seq) = it.subject.position().unzip();
             let attempt = json!({

@@ -26,8 +26,8 @@ use tertulia_queue::QueueName;
 use tertulia_runtime::{audit::Auditor, clock::unix_ms, config::Config, tasks::Supervisor};
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
-    Open, WebhookJob,
-    cluster::{APP_RULES, AfterSave, JobProgress, PersonalJob, PersonalJobKind, call},
+    Open,
+    cluster::{AfterSave, JobProgress, PersonalJob, PersonalJobKind, call},
 };
 use tokio::{
     sync::{Semaphore, watch},
@@ -36,9 +36,7 @@ use tokio::{
 };
 
 use self::calls::Calls;
-use crate::{
-    attachments::Attachments, background::spawn, metrics::PERSONAL_JOBS, moderation::Screener, session::Sessions,
-};
+use crate::{attachments::Attachments, background::spawn, metrics::PERSONAL_JOBS, session::Sessions};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
@@ -67,7 +65,6 @@ struct JobContext {
     conversations: tertulia_runtime::config::ConversationsConfig,
     exports: Semaphore,
     queues: Vec<QueueName>,
-    moderation: Screener,
 }
 
 /// One router's attempt at a job.
@@ -92,7 +89,6 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
     let context = Arc::new(JobContext {
         calls: Calls(sessions.routes.clone()),
         queues: QueueName::all(config),
-        moderation: sessions.shared.moderation.clone(),
         auditor: sessions.routes.auditor(supervisor),
         redis,
         bucket: sessions.shared.attachments.clone(),
@@ -183,13 +179,6 @@ impl Attempt {
         self.progress.send_modify(|it| it.problem = problem);
         if !self.save(next).await.unwrap_or(false) {
             return "lost";
-        }
-        // The slot's owner sends the webhook, unless it is of an earlier release.
-        if next == AfterSave::Ended
-            && self.context.calls.0.level() < APP_RULES
-            && let Some(job) = WebhookJob::of_personal_job(user, self.kind, self.started_at_ms, &self.progress.borrow())
-        {
-            self.context.moderation.announce(job);
         }
         outcome
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{Rev, ShardMap};
-use tertulia_wire::cluster::{ERASURES_PAGE_MAX, SAFETY, call};
+use tertulia_wire::cluster::{ERASURES_PAGE_MAX, call};
 use tokio::time::{Instant, sleep};
 
 use super::calls::Calls;
@@ -21,7 +21,7 @@ pub(super) async fn run(calls: Calls, bucket: Attachments) {
     let mut compared: Option<(Rev, Instant)> = None;
     loop {
         sleep(POLL_INTERVAL).await;
-        let Some(map) = calls.0.map().filter(|map| map.level() >= SAFETY) else { continue };
+        let Some(map) = calls.0.map() else { continue };
         if compared.is_some_and(|(loss, at)| loss == map.revs_from() && at.elapsed() < COMPARE_INTERVAL) {
             continue;
         }

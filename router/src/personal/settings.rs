@@ -8,7 +8,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_wire::{
     EventKind, EventRecord, Open,
     client::ConversationChange,
-    cluster::{APP_DATA, Action, ErasedRows, WrittenSetting, removed, server_temp_id},
+    cluster::{Action, ErasedRows, WrittenSetting, removed, server_temp_id},
     decode_group,
 };
 
@@ -56,9 +56,6 @@ impl Attempt {
 
     /// Erases a direct conversation's `app_data`. It describes both users, so erasing either of them removes it.
     pub(super) async fn erase_app_data(&self, conversation: ConversationId) -> anyhow::Result<()> {
-        if self.context.calls.map()?.level() < APP_DATA {
-            return Ok(());
-        }
         let setting = WrittenSetting::AppData;
         let temp_id = server_temp_id(format_args!("erased:{}:{}", self.started_at_ms, setting.name()));
         let action = Action::Update(Open::new(ConversationChange::from(setting.clearing())));

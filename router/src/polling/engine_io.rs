@@ -1,6 +1,8 @@
 //! Requests to `/socket.io/`: Engine.IO 4's polling transport, and the choice between it and WebSocket. Refusals have the
 //! reference server's codes and messages.
 
+use std::mem::DropGuard;
+
 use axum::{
     Json,
     body::Body,
@@ -121,9 +123,10 @@ fn open_packet(packet: &[u8], sid: Sid) -> Option<String> {
 async fn poll(polling: &Polling, entry: &Entry) -> Result<Response, EngineIoError> {
     let Ok(_turn) = entry.fetching.try_lock() else { return Err(end(entry)) };
     entry.polled();
-    let mut waiting = Waiting(Some(&entry.pipe));
+    // A cancelled poll ends the session. No client continues after that, and it is the only sign of a closed page.
+    let waiting = DropGuard::new(&entry.pipe, |pipe| pipe.hang_up());
     let fetched = timeout(polling.wait(), entry.pipe.fetch(RESPONSE_PACKETS_MAX)).await;
-    waiting.0 = None;
+    DropGuard::dismiss(waiting);
     Ok(match fetched {
         Ok(Fetched::Messages(packets)) => text(Bytes::from(packets.join(&SEPARATOR))),
         Ok(Fetched::Upgrading) | Err(_) => text(NOOP),
@@ -133,17 +136,6 @@ async fn poll(polling: &Polling, entry: &Entry) -> Result<Response, EngineIoErro
             text(NOOP)
         }
     })
-}
-
-/// Ends the session if its poll is cancelled. No client continues after that, and it is the only sign of a closed page.
-struct Waiting<'a>(Option<&'a Pipe>);
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        if let Some(pipe) = self.0 {
-            pipe.hang_up();
-        }
-    }
 }
 
 async fn post(entry: &Entry, body: Body) -> Result<Response, EngineIoError> {

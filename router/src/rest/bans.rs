@@ -3,7 +3,7 @@
 use tertulia_runtime::config::Resource;
 use tertulia_wire::{
     client::{Ack, BanPage, Command, MembersChange, MembersQuery},
-    cluster::{APP_OWNERSHIP, CallReply},
+    cluster::CallReply,
 };
 
 use super::{
@@ -98,7 +98,7 @@ pub async fn ban_users_as_app(
     let Planned::Ordered(Ordered::Event { mut append, body }) = plan(&app.caller(as_user), None, command)? else {
         return Err(Problem::internal());
     };
-    append.facts.change(|facts| (facts.locks_ban, facts.level) = (true, APP_OWNERSHIP));
+    append.facts.change(|facts| facts.locks_ban = true);
     let outcome = app.ask().steps().append(append.clone()).await.map(CallReply::Append).into();
     let mut ack: Ack = data_of(kind, Ordered::Event { append, body }.reply(outcome))?;
     unreadable.remove_from(&mut ack.message);

@@ -60,9 +60,6 @@ const TAGS: &[(&str, &str)] = &[
     ("App: audit", "For the app's back end, with an API key: what operators, staff and API keys did."),
 ];
 
-/// Former names of schemas, kept so that regenerated clients still compile.
-const FORMER_NAMES: [(&str, &str); 3] = [("Once", "IdempotencyKey"), ("Reached", "Watermark"), ("Users", "MemberIds")];
-
 /// The error responses, by status.
 const PROBLEMS: [(&str, &str); 12] = [
     ("400", "Malformed request"),
@@ -236,9 +233,6 @@ fn complete(document: &mut openapi::OpenApi) {
     components
         .responses
         .extend(PROBLEMS.map(|(status, description)| (status.to_owned(), problem(status, description))));
-    for (former, name) in FORMER_NAMES {
-        components.schemas.insert(former.to_owned(), Ref::from_schema_name(name).into());
-    }
     let socket = socket_payloads::describe(components);
     limit_attachments(components.schemas.get_mut("FileAttachment"));
     forget_unknown(components.schemas.get_mut("ClientEventKind"));

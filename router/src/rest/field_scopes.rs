@@ -75,7 +75,7 @@ impl AsApp {
         change: &SettingsChange,
         scope_of: impl Fn(&Setting) -> SettingScope,
     ) -> Result<(), Problem> {
-        // The scope `app-data` also allows `encrypted`, for API keys that predate the scope `encryption`.
+        // The scope `app-data` also allows `encrypted`.
         let may_set_encrypted = change.encrypted != Some(true) || self.has(Resource::AppData, Write);
         for setting in change.settings().filter(|it| it.name() != "encrypted" || !may_set_encrypted) {
             if let Some(resource) = resource_of(scope_of(setting)) {

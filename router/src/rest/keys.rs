@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key};
-use tertulia_shard_map::{Level, Slot, UserId};
+use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
@@ -31,11 +31,6 @@ pub struct Part<T> {
 }
 
 impl ClusterAccess<'_> {
-    /// The level that all processes of the cluster support.
-    pub fn level(&self) -> Level {
-        self.routes.level()
-    }
-
     pub async fn count_keys(&self, user: UserId) -> Result<(), Problem> {
         self.count(LimitKey::of_user(user, Action::Keys)).await
     }

@@ -136,9 +136,8 @@ pub fn backup_body() -> ObjectBuilder {
 
 pub fn backup_condition() -> ObjectBuilder {
     let header = ObjectBuilder::new().max_length(Some(limits::BACKUP_HEADER_BYTES)).pattern(Some(PRINTABLE_ASCII));
-    or_null(header, Type::String).description(Some(
-        "Fail with `conflict` unless the backup has this header, or, if this is empty, none. Needs level 18.",
-    ))
+    or_null(header, Type::String)
+        .description(Some("Fail with `conflict` unless the backup has this header, or, if this is empty, none."))
 }
 
 pub fn backup_entry_id() -> ObjectBuilder {

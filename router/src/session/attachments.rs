@@ -4,8 +4,6 @@
 //! where it should be, and re-attaches until they match. Pushes may be lost during an owner change, so a re-attached
 //! session gets a `resync`. Presence subscriptions are handled in the same way, at each watched user's owner.
 //!
-//! A session that attached below level 4 attaches again when the level rises, so that its owner can list it.
-//!
 //! Each node has its own rounds, one at a time, so a hanging node does not delay sessions of other owners.
 
 use std::{
@@ -23,7 +21,7 @@ use tertulia_cluster_client::{Key, Routes, Unanswered};
 use tertulia_shard_map::{NodeId, UserId};
 use tertulia_wire::{
     client::ResyncReason,
-    cluster::{APP_USERS, Attach, Refusal, call::Request},
+    cluster::{Attach, Refusal, call::Request},
 };
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -98,13 +96,12 @@ impl Reattachment {
     /// Unreachable nodes are skipped until the next change.
     fn misplaced(&self, except: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Misplaced> {
         let mut misplaced: BTreeMap<NodeId, Misplaced> = BTreeMap::new();
-        let lists_sessions = self.routes.level() >= APP_USERS;
         self.registry.for_each(|push_queue| {
             // A session without an attachment is skipped: its first attach is still in flight.
             if let Some(signed_in) = push_queue.signed_in()
                 && let Some(attached) = signed_in.attached
                 && let Ok(target) = self.routes.target(Key::User(signed_in.user))
-                && (target.attachment != attached || (lists_sessions && !signed_in.is_listed))
+                && (target.attachment != attached || !signed_in.is_listed)
             {
                 let node = misplaced.entry(target.attachment.node).or_default();
                 node.sessions.push((push_queue.clone(), signed_in.user));
@@ -166,18 +163,14 @@ impl Reattachment {
     }
 
     async fn attach(&self, push_queue: &PushQueue, user: UserId) -> Result<(), RetryLater> {
-        let details = push_queue.details_at(self.routes.level());
-        let (has_details, before) = (details.is_some(), push_queue.signed_in().and_then(|it| it.attached));
-        let attach = Attach { user, session: push_queue.id, name: None, details };
+        let before = push_queue.signed_in().and_then(|it| it.attached);
+        let attach = Attach { user, session: push_queue.id, name: None, details: push_queue.details() };
         let deadline = Instant::now() + ATTACH_TIMEOUT;
         push_queue.ask_flags();
         let (verdict, attachment) = self.routes.attempt(Key::User(user), attach.into_call(), deadline, None).await;
         match (verdict.answer_to::<Attach>(), attachment) {
             (Ok(attached), Some(attachment)) => {
                 push_queue.answer_flags(push_queue.flags_of(&attached.profile));
-                if has_details {
-                    push_queue.set_listed();
-                }
                 push_queue.set_attached(attachment);
                 if before != Some(attachment) {
                     metrics::counter!(REATTACHED).increment(1);
@@ -194,7 +187,6 @@ impl Reattachment {
                     signed_out: false,
                     restrictions: Restrictions::NONE,
                 });
-                push_queue.set_listed();
                 push_queue.set_attached(attachment);
                 Ok(())
             }

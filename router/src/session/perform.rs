@@ -7,7 +7,7 @@ use tertulia_runtime::telemetry::traces::{Step, Traces};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{APP_USERS, Attach, Call, CallKind, CallReply},
+    cluster::{Attach, Call, CallKind, CallReply},
 };
 use tokio::time::Instant;
 
@@ -122,7 +122,7 @@ async fn held(
         }
         Job::Renew { user, name, sign_in } => {
             push_queue.begin_renewal(sign_in.clone());
-            let attach = Attach { user, session: push_queue.id, name, details: push_queue.details_at(routes.level()) };
+            let attach = Attach { user, session: push_queue.id, name, details: push_queue.details() };
             // The attachment is not recorded: if the owner has changed, `reattach` must still send `resync`.
             let (verdict, _) = routes.hold(Key::User(user), &Call::Attach(attach), deadline, trace).await;
             let is_answered = matches!(verdict, AttemptOutcome::Answered(CallReply::Attach(_)));
@@ -152,18 +152,12 @@ async fn attach(
     trace: Option<Trace>,
 ) -> Outcome {
     let session = push_queue.id;
-    let details = push_queue.details_at(routes.level());
-    let call = Call::Attach(Attach { user, session, name, details: details.clone() });
+    let call = Call::Attach(Attach { user, session, name, details: push_queue.details() });
     let (verdict, attachment) = routes.hold(Key::User(user), &call, deadline, trace).await;
     if let (AttemptOutcome::Answered(CallReply::Attach(_)), Some(attachment)) = (&verdict, attachment) {
-        if details.is_some() {
-            push_queue.set_listed();
-        }
         push_queue.set_attached(attachment);
-        // The owner or the level may have changed between the call and now, while `reattach` still skipped this
-        // session.
-        let lacks_details = details.is_none() && routes.level() >= APP_USERS;
-        if lacks_details || routes.target(Key::User(user)).is_ok_and(|target| target.attachment != attachment) {
+        // The owner may have changed between the call and now, while `reattach` still skipped this session.
+        if routes.target(Key::User(user)).is_ok_and(|target| target.attachment != attachment) {
             routes.changed();
         }
     }

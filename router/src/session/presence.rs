@@ -8,7 +8,7 @@ use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
     client::{Push, encode_push},
-    cluster::{ACROSS_SLOTS, CallReply, Presence, Refusal, UnwatchPresence, WatchPresence},
+    cluster::{CallReply, Presence, Refusal, UnwatchPresence, WatchPresence},
     limits::PRESENCE_USERS_MAX,
 };
 use tokio::time::Instant;
@@ -97,9 +97,7 @@ impl Subscription<'_> {
         if !unsubscribed.is_empty() {
             end(routes, push_queue.id, &unsubscribed, deadline, trace).await;
         }
-        if routes.level() >= ACROSS_SLOTS {
-            self.drop_omitted(users, &states, on_change);
-        }
+        self.drop_omitted(users, &states, on_change);
         Ok(())
     }
 

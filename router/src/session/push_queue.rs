@@ -16,11 +16,11 @@ use futures_util::task::AtomicWaker;
 use parking_lot::Mutex;
 use tertulia_cluster_client::Attachment;
 use tertulia_runtime::clock::unix_ms;
-use tertulia_shard_map::{Level, SessionId, UserId};
+use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     SignIn,
     client::{Format, ResyncReason, SetReceipts},
-    cluster::{APP_USERS, Presence, ProfileRecord, SessionDetails},
+    cluster::{Presence, ProfileRecord, SessionDetails},
 };
 
 use super::{
@@ -84,7 +84,7 @@ pub struct SignedIn {
     pub user: UserId,
     /// The session's attachment to its mailbox's owner; `None` until the first attach is answered.
     pub attached: Option<Attachment>,
-    /// Whether the owner has the session's details. Below level 4 they are not sent.
+    /// Whether the owner is known to have the session's current details.
     pub is_listed: bool,
 }
 
@@ -394,23 +394,18 @@ impl PushQueue {
         }
     }
 
-    /// The details for an attach, unless the cluster's level is too low for them.
-    pub fn details_at(&self, level: Level) -> Option<Box<SessionDetails>> {
+    /// The details for an attach.
+    pub fn details(&self) -> Option<Box<SessionDetails>> {
         let state = self.state.lock();
-        let Details { current, next } = state.details.as_deref().filter(|_| level >= APP_USERS)?;
+        let Details { current, next } = state.details.as_deref()?;
         Some(Box::new(SessionDetails { sign_in: *next.as_deref().unwrap_or(&current.sign_in), ..current.clone() }))
     }
 
-    /// Records that the mailbox's owner has the session's details.
-    pub fn set_listed(&self) {
-        if let Some(user) = &mut self.state.lock().user {
-            user.is_listed = true;
-        }
-    }
-
+    /// Records an answered attach, with which the owner also got the session's details.
     pub fn set_attached(&self, attachment: Attachment) {
         if let Some(user) = &mut self.state.lock().user {
             user.attached = Some(attachment);
+            user.is_listed = true;
         }
     }
 

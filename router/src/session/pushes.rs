@@ -192,8 +192,7 @@ impl RouterInbox {
             }
             PushItem::Receipt { .. } => (push_queue.push_with(envelope, Urgency::Receipt), &self.dropped),
             PushItem::Event(record) => {
-                // An event that was re-read from the log or relayed by an older release has no receive time, so its
-                // latency counts from its commit.
+                // An event that was re-read from the log has no receive time, so its latency counts from its commit.
                 let since_ms = push.trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
                 (push_queue.push_with(super::Queued { envelope, since_ms }, urgency), &self.dropped)
             }

@@ -1,7 +1,7 @@
 //! The wrapper of one connection's stream that the library is given.
 //!
-//! The library cannot report what it has written, pause reading or close one connection, and its writer waits forever
-//! for a client that does not read. This wrapper does those things below it, controlled through the [`Link`].
+//! The library cannot report what it has written, pause reading or close a connection with a code, and does not end an
+//! open session whose client does not read. This wrapper does those things below it, controlled through the [`Link`].
 
 use std::{
     io,

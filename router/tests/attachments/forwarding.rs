@@ -2,8 +2,6 @@
 
 use reqwest::StatusCode;
 use serde_json::{Value, json};
-use tertulia_shard_map::{Change, apply};
-use tertulia_wire::cluster::LEVEL;
 
 use super::{cluster, read, remember};
 use crate::{
@@ -14,8 +12,7 @@ use crate::{
 #[tokio::test]
 async fn forwarding_a_file_requires_its_receipt() {
     let bucket = Bucket::start().await;
-    let mut cluster = cluster(&bucket.endpoint(), &[]).await;
-    cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
+    let cluster = cluster(&bucket.endpoint(), &[]).await;
     let node = cluster.node(1).await;
     let (ana, bea) = (RestClient::user(&cluster, "ana").await, RestClient::user(&cluster, "bea").await);
     let file = ana.file("a.txt", "text/plain", b"bytes").await;

@@ -22,7 +22,7 @@ impl Closes {
         let prefix = format!("{SESSIONS_CLOSED}{{reason=\"");
         eventually("a session to be closed", async || {
             let metrics = self.metrics.render();
-            metrics.lines().find_map(|line| Some(line.strip_prefix(&prefix)?.strip_suffix("\"} 1")?.to_owned()))
+            metrics.lines().find_map(|line| Some(line.strip_circumfix(&prefix, "\"} 1")?.to_owned()))
         })
         .await
     }

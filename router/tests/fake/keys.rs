@@ -14,9 +14,7 @@ pub fn answer(call: &Call, keyless: &[UserId]) -> CallReply {
             CallReply::ReadKeys(KeysFound::Devices(users.iter().copied().map(device).collect()))
         }
         Call::WriteKeys(write) => match &**write {
-            KeysWrite::Claim { devices, .. } | KeysWrite::ClaimFor { devices, .. }
-                if !is_away(Box::new(devices.iter().map(|it| it.user))) =>
-            {
+            KeysWrite::ClaimFor { devices, .. } if !is_away(Box::new(devices.iter().map(|it| it.user))) => {
                 CallReply::WriteKeys(KeysWritten::Claim(devices.iter().copied().map(claimed).collect()))
             }
             KeysWrite::Send { messages, .. } if !is_away(Box::new(messages.iter().map(|it| it.to.user))) => {

@@ -24,10 +24,11 @@ use tertulia_runtime::{
     tls::Identity,
 };
 use tertulia_shard_map::{
-    Change, ClusterId, Incarnation, NewNode, NewStore, NodeId, OwnerChange, RouterId, ShardMap, Slot, SlotCount,
+    Change, ClusterId, Incarnation, Level, NewNode, NewStore, NodeId, OwnerChange, RouterId, ShardMap, Slot, SlotCount,
     StoreId, Weight, apply,
 };
 use tertulia_test_support::PortBlock;
+use tertulia_wire::cluster::LEVEL;
 
 use self::node::FakeNode;
 
@@ -59,7 +60,7 @@ impl Cluster {
             tertulia_router::start(&setup, &config, None, Traces::default(), (&supervisor, Neighbours::default()))
                 .await
                 .unwrap();
-        let map = map(&addresses);
+        let map = map(&addresses, LEVEL);
         Self { folder, pki, addresses, _ports: ports, router, supervisor, map }
     }
 
@@ -154,7 +155,7 @@ fn config(folder: &Path, nodes: &[SocketAddr], client_port: u16, settings: &[&st
     Config::load(&file, [], &settings).unwrap()
 }
 
-fn map(addresses: &[SocketAddr]) -> ShardMap {
+pub fn map(addresses: &[SocketAddr], level: Level) -> ShardMap {
     let nodes = addresses.iter().zip(1..).map(|(address, id)| NewNode {
         id: NodeId::new(id),
         address: address.to_string(),
@@ -169,6 +170,7 @@ fn map(addresses: &[SocketAddr]) -> ShardMap {
         inherited: None,
     };
     let mut map = apply(None, &genesis).unwrap();
+    map = apply(Some(&map), &Change::RaiseLevel { to: level }).unwrap();
     for id in [1, 2] {
         let (node, incarnation) = (NodeId::new(id), Incarnation::new(1));
         let address = addresses[id as usize - 1].to_string();

@@ -15,11 +15,12 @@ use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Se
 use tertulia_test_support::eventually;
 use tertulia_wire::{
     EventKind, EventRecord, GroupBody, GroupMember, MessageBody, ReactionBody, Role, Trace,
+    client::BanPage,
     cluster::{
         Action, Append, Appended, Attached, Block, BlocksPage, Call, CallReply, ConversationRecord, ConversationView,
-        GroupSize, HistoryEvents, InboxPosition, InboxRow, InboxRows, Mark, Marked, MemberRecord, MembersPage, Notice,
-        Presence, ProcessReply, ProfileRecord, PushBatch, PushItem, PushTarget, Reader, Refusal, SyncRows, Typing,
-        WatchPresence,
+        GroupSize, HistoryEvents, InboxPosition, InboxRow, InboxRows, ListCall, ListReply, Mark, Marked, MemberRecord,
+        MembersPage, Notice, Presence, ProcessReply, ProfileRecord, PushBatch, PushItem, PushTarget, Reader, Refusal,
+        SyncRows, Typing, WatchPresence,
     },
     encode_group, encode_message, encode_reaction,
 };
@@ -80,7 +81,8 @@ pub struct Memory {
     pub keys: Vec<Call>,
     /// Whether the texts of user ids cannot be read. None is ever found.
     pub texts_are_away: bool,
-    watchers: Vec<Connection>,
+    /// The connections that have asked for the map.
+    pub watchers: Vec<Connection>,
     hung: Vec<Responder>,
 }
 
@@ -335,6 +337,11 @@ impl Service for Scripted {
                 memory.keys.push(call);
                 reply.send(answer);
             }
+            Call::WhoAdds(_) => reply.send(CallReply::WhoAdds(Vec::new())),
+            Call::List(call) => reply.send(CallReply::List(Box::new(empty_list(&call)))),
+            Call::Rooms(_) | Call::Keep(_) => reply.refuse(Refusal::NotFound),
+            // The router's background work asks for these, and tries again later.
+            Call::Personal(_) | Call::Retention(_) => reply.refuse(Refusal::NotServing),
             Call::Processes(_) => reply.send(CallReply::Processes(Box::new(ProcessReply::Report))),
             other => panic!("no router makes this call: {other:?}"),
         }
@@ -347,6 +354,16 @@ impl Service for Scripted {
         memory.attached.retain(|_, (_, connection)| connection.id() != from.id());
         drop(memory);
         self.changes.send_modify(|count| *count += 1);
+    }
+}
+
+fn empty_list(call: &ListCall) -> ListReply {
+    match call {
+        ListCall::Unread { .. } => ListReply::Unread { spans: Vec::new(), further: 0 },
+        ListCall::Previews { .. } | ListCall::Counts { .. } => ListReply::Previews(Vec::new()),
+        ListCall::Bans { .. } => ListReply::Bans(BanPage::default()),
+        ListCall::Labels { .. } => ListReply::Labels(Vec::new()),
+        other => panic!("no test expects this call: {other:?}"),
     }
 }
 

@@ -44,7 +44,7 @@ impl DeviceResult {
 
 impl Notifier {
     /// Records the results with the owner of the user's slot, and returns whether that succeeded. It tries once,
-    /// because a lost record does not justify repeating a push. Below level 9 nothing is sent.
+    /// because a lost record does not justify repeating a push.
     pub(super) async fn record(&self, user: UserId, subject: PushSubject, results: &[DeviceResult]) -> bool {
         if results.is_empty() {
             return true;

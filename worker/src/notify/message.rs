@@ -11,7 +11,7 @@ use tertulia_wire::{
     EventRecord, PushJob, Trace,
     client::{Event, TimerStart},
     cluster::{
-        ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification, NotificationDevice,
+        ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, Notification, NotificationDevice,
         NotificationRead, Platform, Reader, call,
     },
     decode_message,
@@ -46,9 +46,9 @@ impl Notifier {
         let options: Vec<DeviceOptions> = devices.iter().map(|it| it.options.value()).collect();
 
         // Each of these is fetched only if a device needs it.
-        let has_templates = options.iter().any(|it| self.texts.apply_to(it)) && self.routes.level() >= MOBILE;
+        let has_templates = options.iter().any(|it| self.texts.apply_to(it));
         let heading = if has_templates { self.heading(job).await? } else { ConversationHeading::default() };
-        let has_android = devices.iter().any(|it| it.platform == Platform::Android) && self.routes.level() >= MOBILE;
+        let has_android = devices.iter().any(|it| it.platform == Platform::Android);
         let is_counted = has_android || options.iter().any(has_clients_badge);
         let badge = if is_counted { self.badge(user, trace).await? } else { Badge::default() };
         let is_carried = previews && options.iter().any(|it| it.events);
@@ -75,7 +75,7 @@ impl Notifier {
                 body,
                 image: image.clone(),
                 badge: if has_clients_badge(&options) { badge.total() } else { unread_total },
-                // Below level 9 only the total is known.
+                // The total stands in where no device needs the conversation's own count.
                 unread_here: if is_counted { badge.of(conversation) } else { unread_total }.max(1),
                 is_direct: conversation.is_direct(),
                 user: user.clone(),

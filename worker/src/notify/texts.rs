@@ -66,7 +66,7 @@ impl Texts {
         }
     }
 
-    /// Whether templates apply to the device. If not, it gets what older apps expect: the sender's name and the text.
+    /// Whether templates apply to the device. If not, it gets the sender's name and the text.
     pub(super) const fn apply_to(&self, device: &DeviceOptions) -> bool {
         device.language.is_some() || device.provider.is_some() || self.default_language.is_some()
     }

@@ -74,8 +74,7 @@ impl Target {
         self.route.provider.unwrap_or(if is_subscription { PushProvider::WebPush } else { PushProvider::Fcm })
     }
 
-    /// Whether the registration names a provider. Apps that name none expect the payloads of 0.2.0, and keep getting
-    /// those.
+    /// Whether the registration names a provider. One that names none gets the basic payloads.
     const fn names_provider(&self) -> bool {
         self.route.provider.is_some()
     }

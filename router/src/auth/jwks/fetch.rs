@@ -106,7 +106,7 @@ impl Fetcher {
             status => bail!("unexpected HTTP status {status}"),
         }
         let body = http::body(&mut response).await?;
-        let json = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body);
+        let json = body.trim_prefix("\u{feff}".as_bytes());
         let document =
             serde_json::from_slice(json).context("the response is not a key set; use the provider's `jwks_uri`")?;
         Ok((document, freshness(response.headers())))

@@ -28,7 +28,7 @@ impl Merge<'_> {
     pub(super) async fn open_continuation(&self, old: &ConversationRecord, peer: UserId) -> anyhow::Result<()> {
         let (context, was) = (&self.attempt.context, old.settings.value());
         let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
-        // Send only the settings that are set, because an older cluster supports none of them.
+        // Only the settings that are set, because any of them makes the conversation the app's.
         let given = SettingsChange {
             belongs_to: was.data_subject().map(|user| if user == self.from { self.into } else { user }),
             title: Some(was.title).filter(|it| !it.is_empty()),

@@ -18,8 +18,8 @@ use tertulia_wire::{
     Open,
     audit::{Act, Actor, Outcome},
     cluster::{
-        AfterSave, COUNTS, FollowAction, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord,
-        PushPreferences, Refusal, SetNotifications, Withdrawal,
+        AfterSave, FollowAction, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord, PushPreferences,
+        Refusal, SetNotifications, Withdrawal,
         call::{self, Request},
         server_temp_id,
     },
@@ -139,7 +139,7 @@ impl Merge<'_> {
                 if involvement.joined_seq.is_some() {
                     self.hand_over(involvement.conversation, &read).await?;
                 }
-                if involvement.has_events && context.calls.map()?.level() >= COUNTS {
+                if involvement.has_events {
                     self.drop_second_votes(involvement.conversation).await?;
                 }
             }

@@ -5,7 +5,7 @@ use serde::Serialize;
 use tertulia_cluster_client::Key;
 use tertulia_wire::{
     client::Ack,
-    cluster::{AnswerWrite, CallReply, LiveAction, LiveCall, TURNS, WriterState},
+    cluster::{AnswerWrite, CallReply, LiveAction, LiveCall, WriterState},
 };
 use utoipa::ToSchema;
 
@@ -39,11 +39,9 @@ pub async fn write_answer_as_app(
     app: AsApp,
     Path(ConversationPath { conversation_id: conversation }): Path<ConversationPath>,
     Query(acting): Query<ActingParams>,
-    Body(mut write): Body<AnswerWrite>,
+    Body(write): Body<AnswerWrite>,
 ) -> Result<Json<AnswerProgress>, Problem> {
     write.validate()?;
-    // During an upgrade, answers run side by side as before.
-    write.turn.take_if(|_| app.ask().routes.level() < TURNS);
     let (Caller { user, authority, .. }, action) = (app.caller(acting.as_user), LiveAction::Answer(write));
     let call = LiveCall { conversation, user, authority, origin: None, is_private: false, action };
     match app.ask().call(Key::Conversation(conversation), call).await? {

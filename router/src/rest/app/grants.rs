@@ -11,7 +11,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     audience::{GRANTS_MAX, Grants, is_room_set, room_set_id},
     client::{ErrorCode, UnixMs},
-    cluster::{FollowAction, GUESTS, GrantChange, ProfileRecord, Refusal},
+    cluster::{FollowAction, GrantChange, ProfileRecord, Refusal},
     teams::check_team,
 };
 use utoipa::{IntoParams, ToSchema};
@@ -82,7 +82,7 @@ pub async fn grant_set_as_app(
     Path(path): Path<SetGrantPath>,
     Body(grant): Body<NewGrant>,
 ) -> Result<Response, Problem> {
-    give(&app, path.user_id, path.set(&app).await?, grant.until_ms()?).await
+    give(&app, path.user_id, path.set()?, grant.until_ms()?).await
 }
 
 /// End a user's grant for a set of rooms
@@ -91,7 +91,7 @@ pub async fn grant_set_as_app(
 #[utoipa::path(delete, path = "/v1/app/room-sets/{room_set}/grants/{user_id}", tag = "App: conversations",
     params(SetGrantPath), responses((status = 204, description = "The user has no grant")))]
 pub async fn revoke_set_grant_as_app(app: AsApp, Path(path): Path<SetGrantPath>) -> Result<StatusCode, Problem> {
-    revoke(&app, path.user_id, path.set(&app).await?).await
+    revoke(&app, path.user_id, path.set()?).await
 }
 
 impl NewGrant {
@@ -105,13 +105,8 @@ impl NewGrant {
 }
 
 impl SetGrantPath {
-    async fn set(&self, app: &AsApp) -> Result<ConversationId, Problem> {
+    fn set(&self) -> Result<ConversationId, Problem> {
         check_team("room_set", &self.room_set)?;
-        let ask = app.ask();
-        ask.routes.wait_for_map(ask.deadline).await;
-        if ask.routes.level() < GUESTS {
-            return Err(Problem::new(ErrorCode::Unavailable, "sets of rooms need a cluster whose upgrade is complete"));
-        }
         Ok(room_set_id(&self.room_set))
     }
 }

@@ -7,8 +7,8 @@ use tertulia_wire::{
     Open,
     client::{ErrorCode, UnixMs},
     cluster::{
-        APP_USERS, DeviceChange, DeviceOptions, DeviceRecord, DeviceWork, Mute, NewDevice, NotificationSettings,
-        Platform, PushPreferences, PushProvider, QuietHours, SetNotifications,
+        DeviceChange, DeviceOptions, DeviceRecord, DeviceWork, Mute, NewDevice, NotificationSettings, Platform,
+        PushPreferences, PushProvider, QuietHours, SetNotifications,
     },
 };
 use utoipa::ToSchema;
@@ -155,8 +155,7 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
     let (platform, options) = (platform.into(), DeviceOptions { provider, app, sandbox, language, events, withdraw });
     let options = push_options::checked(user.push_config(), platform, &token, options);
     let options = Open::new(options.map_err(|why| Problem::new(ErrorCode::BadRequest, why))?);
-    // A call with options is held until the cluster's level supports them, and that level supports `sign_in` too.
-    let sign_in = (user.ask().level() >= APP_USERS || !options.is_empty()).then(|| Box::new(user.identity.sign_in));
+    let sign_in = Some(Box::new(user.identity.sign_in));
     let new = NewDevice { platform, token, app_version, sign_in, options };
     let device_id = change(&user, DeviceWork::Register(new)).await?;
     if let Some(device_owners) = user.device_owners() {

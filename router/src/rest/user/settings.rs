@@ -32,7 +32,7 @@ pub struct JoinRequest {
 pub struct KeptUpdate {
     change: Option<KeptChange>,
     threads_read: Option<Vec<ThreadMark>>,
-    /// Changes `unreadable` in the kept states of both its users, who must be members. Needs level 19.
+    /// Changes `unreadable` in the kept states of both its users, who must be members.
     unreadable: Option<UnreadableRange>,
 }
 

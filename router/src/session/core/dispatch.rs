@@ -7,7 +7,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, CommandId, ErrorReply, Reply, SignedOut},
-    cluster::{Action, Call, IDLE_SESSIONS, Mark, Refusal, Typing},
+    cluster::{Action, Call, Mark, Refusal, Typing},
 };
 
 use super::{Core, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, PendingQuery, Phase, typing::Throttle};
@@ -51,11 +51,9 @@ impl Core {
         }
         reserve_group_id(&mut command, caller.user, self.shared.moderation.conversations().teams);
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
-        let refused = match plan(caller, receipts, command.lowered_to(self.shared.routes.level())) {
+        let refused = match plan(caller, receipts, command) {
             Ok(Planned::Ordered(ordered)) => self.ordered(id, kind, ordered, now, effects),
-            Ok(Planned::Mark(mark))
-                if self.is_idle && mark.read.get() == 0 && self.shared.routes.level() >= IDLE_SESSIONS =>
-            {
+            Ok(Planned::Mark(mark)) if self.is_idle && mark.read.get() == 0 => {
                 self.query(
                     id,
                     kind,

@@ -1,5 +1,6 @@
 //! The session of a room's visitor. No node learns of it.
 
+use tertulia_cluster_client::HoldReason;
 use tertulia_shard_map::UserId;
 use tertulia_wire::client::{CloseCode, Command, CommandId, ErrorCode, ErrorReply, Profile, Renewed, Reply};
 
@@ -11,7 +12,7 @@ use super::{
 use crate::{
     admission::VisitorPermit,
     auth::{TokenError, Visitor},
-    commands::overloaded,
+    commands::{Failure, error_of, overloaded},
 };
 
 const FULL_RETRY_AFTER_MS: u64 = 5_000;
@@ -28,6 +29,9 @@ impl Core {
         let Phase::AwaitHello { user: None, origin, .. } = self.phase else {
             return self.refuse_hello(id, another_user(), effects);
         };
+        if self.shared.routes.map().is_none() {
+            return self.answer(id, HELLO, Reply::Error(error_of(Failure::Hold(HoldReason::NoMap))), effects);
+        }
         let Some(permit) = self.shared.visitors.admit(origin) else {
             let error = overloaded("too many visitors, in all or from this address; retry later", FULL_RETRY_AFTER_MS);
             self.answer(id, HELLO, Reply::Error(error), effects);

@@ -8,8 +8,7 @@ use tertulia_wire::{
     EventKind, EventRecord, Role,
     client::{OwnVote, RoomUpdate},
     cluster::{
-        COUNTS, HistoryEvents, MembersRead, Reader, RoomRules, VOTES_OF_POLLS_MAX, VOTES_OF_USERS_MAX, Vote,
-        call::rooms,
+        HistoryEvents, MembersRead, Reader, RoomRules, VOTES_OF_POLLS_MAX, VOTES_OF_USERS_MAX, Vote, call::rooms,
     },
     decode_group,
     limits::PINS_MAX,
@@ -37,7 +36,7 @@ pub(super) async fn messages(
     room: ConversationId,
     seqs: Vec<Seq>,
 ) -> Result<Option<HistoryEvents>, Failure> {
-    if seqs.is_empty() || steps.routes.level() < COUNTS {
+    if seqs.is_empty() {
         return Ok(None);
     }
     let found = steps.ask(Key::Conversation(room), rooms::Messages { room, seqs }).await?;
@@ -59,7 +58,7 @@ pub(super) async fn own_votes(
     mut users: Vec<UserId>,
 ) -> Result<HashMap<UserId, RoomUpdate>, Failure> {
     let (room, mut updates) = (empty.conversation_id, HashMap::new());
-    if polls.is_empty() || steps.routes.level() < COUNTS {
+    if polls.is_empty() {
         return Ok(updates);
     }
     users.sort_unstable();

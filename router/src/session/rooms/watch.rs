@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, Seq, UserId};
-use tertulia_wire::cluster::{ConversationRead, ROOMS, Reader, Refusal};
+use tertulia_wire::cluster::{ConversationRead, Reader, Refusal};
 use tokio::{sync::oneshot, time::timeout_at};
 
 use super::{
@@ -68,7 +68,6 @@ impl RoomWatch {
         self.rooms.enter(room, Arrival { viewer, admitted });
         match timeout_at(steps.deadline, answer).await {
             Ok(answer) => Ok(answer.is_ok() || self.subscription.strong_count() == 0),
-            Err(_) if steps.routes.level() < ROOMS => Err(Failure::Hold(HoldReason::Level)),
             Err(_) => Err(Failure::Hold(HoldReason::NotServing)),
         }
     }

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{self, READING, call},
+    cluster::{self, call},
     limits::{BACKUP_PAGE_DEFAULT, BACKUP_PAGE_MAX},
 };
 use utoipa::ToSchema;
@@ -28,7 +28,7 @@ pub struct BackupHeader {
     #[schema(schema_with = schemas::backup_condition)]
     if_header: Option<String>,
     /// Close the replaced header's recovery device: it is no longer listed and gets no more messages, but its queue can
-    /// be read. The last nine closed devices stay until a header is put without this. Needs `if_header` and level 19.
+    /// be read. The last nine closed devices stay until a header is put without this. Needs `if_header`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keeps_queue: Option<bool>,
 }
@@ -81,9 +81,6 @@ pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<
     let keeps_queue = keeps_queue == Some(true);
     if keeps_queue && if_header.is_none() {
         return Err(Problem::new(ErrorCode::BadRequest, "`keeps_queue` needs `if_header`"));
-    }
-    if keeps_queue && ask.level() < READING {
-        return Err(Problem::new(ErrorCode::Unavailable, "`keeps_queue` needs a cluster at level 19"));
     }
     if let Some(if_header) = if_header {
         let update = call::keys::UpdateBackup { user, if_header, header: Some(body), entries: Vec::new(), keeps_queue };

@@ -4,14 +4,11 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{KeyDeviceId, Level, SignInId, UserId};
+use tertulia_shard_map::{KeyDeviceId, SignInId, Slot, UserId};
 use tertulia_wire::{
     Open, Renewal, SignIn,
     client::ErrorCode,
-    cluster::{
-        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, READING, RECOVERY_DEVICES,
-        SignedKey, call,
-    },
+    cluster::{Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, SignedKey, call},
     limits::{ENCRYPTED_MEMBERS_MAX, KEYS_QUERY_USERS_MAX},
 };
 use utoipa::ToSchema;
@@ -83,7 +80,7 @@ pub struct OwnKeyDevice {
     signature: String,
     /// The number of unclaimed one-time keys.
     one_time_keys: u32,
-    /// Absent if the device has not published its keys since the cluster reached level 19.
+    /// Absent if none was recorded when the device last published its keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     sign_in: Option<KeyDeviceSignIn>,
 }
@@ -105,7 +102,7 @@ pub struct KeyDeviceSignIn {
 pub struct KeysQuery {
     #[schema(schema_with = schemas::key_users)]
     user_ids: Vec<UserId>,
-    /// Also return recovery devices, whose ids begin with `0REC0VERY0`. Needs level 18.
+    /// Also return recovery devices, whose ids begin with `0REC0VERY0`.
     recovery: Option<bool>,
 }
 
@@ -202,13 +199,9 @@ pub async fn put_key_device(
 ) -> Result<Json<KeysLeft>, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    // Older routers would list it as an ordinary device.
-    if path.device_id.is_recovery() && ask.level() < RECOVERY_DEVICES {
-        return Err(Problem::new(ErrorCode::Unavailable, "recovery devices need a cluster at level 18"));
-    }
     // Drop a name with a listed word instead of refusing the request, which would leave the device unable to decrypt.
     body.name.take_if(|name| ask.screen.is_some_and(|it| it.moderation.lists_word_of(name)));
-    let sign_in = (ask.level() >= READING && !path.device_id.is_recovery()).then_some(user.identity.sign_in);
+    let sign_in = (!path.device_id.is_recovery()).then_some(user.identity.sign_in);
     let put = body.of(DeviceAddress { user: user.id(), device: path.device_id }, sign_in);
     let detail = "this device id has different keys or was removed; use a new device id";
     let one_time_keys =
@@ -297,16 +290,11 @@ pub async fn claim_keys(user: AsUser, Body(body): Body<KeysClaim>) -> Result<Jso
     let devices: Vec<DeviceAddress> = devices.collect::<BTreeSet<_>>().into_iter().collect();
     let users: Vec<UserId> = devices.iter().map(|it| it.user).collect();
     let (ask, claimer) = (user.ask(), user.id());
-    let of = |places: &[usize]| places.iter().map(|&place| devices[place]).collect();
-    valid(call::keys::Claim { slot: tertulia_shard_map::Slot::new(0), devices: devices.clone() })?;
+    let claim = |slot, devices| call::keys::ClaimFor { slot, claimer, devices, spared: Vec::new() };
+    valid(claim(Slot::new(0), devices.clone()))?;
     ask.count_keys(claimer).await?;
-    let parts = if ask.level() >= Level::new(1) {
-        let claim =
-            |slot, places: &[usize]| call::keys::ClaimFor { slot, claimer, devices: of(places), spared: Vec::new() };
-        ask.write_keys_of(claimer, &users, claim).await?
-    } else {
-        ask.write_keys_of(claimer, &users, |slot, places| call::keys::Claim { slot, devices: of(places) }).await?
-    };
+    let claim_at = |slot, places: &[usize]| claim(slot, places.iter().map(|&place| devices[place]).collect());
+    let parts = ask.write_keys_of(claimer, &users, claim_at).await?;
     let (mut keys, mut unavailable) = (Vec::new(), Vec::new());
     for part in parts {
         match part.outcome {

@@ -201,3 +201,12 @@ fn flags_pushed_during_the_attach_override_its_answer() {
     it.done(hello, attached(|_| ()));
     assert_eq!(typing(&mut it, 5).len(), 1, "it is not passed on");
 }
+
+#[test]
+fn a_visitor_is_not_welcomed_while_the_router_has_no_map() {
+    let (mut it, mut effects) = (Fixture::new(), Vec::new());
+    let room = tertulia_shard_map::ConversationId::from_u128(1);
+    let visitor = crate::auth::Visitor { room, expires_at_ms: it.now.unix_ms + 60_000 };
+    it.core.begin_visit(Some(1), visitor, it.now, &mut effects);
+    assert_matches!(&effects[..], [Effect::Reply { reply: Reply::Error(error), .. }] if error.retryable);
+}
