@@ -28,7 +28,7 @@ impl Encryption {
         let found: Option<Id<KeyDeviceId>> =
             transaction.query_row("SELECT device_id FROM encryption_account", [], |row| row.get(0)).optional()?;
         let device = found.map_or_else(|| KeyDeviceId::from_u128(Ulid::generate().0), |Id(device)| device);
-        let encryption = Self { address: DeviceAddress { user, device }, key, has_reports: false };
+        let encryption = Self { address: DeviceAddress { user, device }, key };
         if found.is_none() {
             let pickle = Account::new().pickle().encrypt(encryption.key.bytes());
             let make = "INSERT INTO encryption_account (device_id, pickle) VALUES (?1, ?2)";

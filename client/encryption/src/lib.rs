@@ -124,8 +124,6 @@ pub enum Need {
 pub struct Encryption {
     address: DeviceAddress,
     key: PickleKey,
-    /// Whether both the client and its server support reports of unreadable messages (ADR 70).
-    pub has_reports: bool,
 }
 
 impl Encryption {

@@ -176,7 +176,7 @@ impl Encryption {
                 device_id,
                 before,
                 conversation_key,
-                reports: self.has_reports && is_older,
+                reports: is_older,
             };
             // Send the first and the last request to all of the sender's devices. The others cannot answer, but can
             // show the message as unreadable. This reveals no block, because every new device lacks old keys.

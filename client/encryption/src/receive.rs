@@ -80,7 +80,6 @@ impl Encryption {
                     let put = "INSERT INTO encryption_requests (user_id, device_id, session_id, conversation_id, at_ms, before_index, reports) \
                                VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT (user_id, device_id, session_id) \
                                DO UPDATE SET before_index = ?6, reports = ?7";
-                    let reports = reports && self.has_reports;
                     let values = (Id(user), Id(device), session_id, Id(conversation_id), now_ms, before, reports);
                     transaction.prepare_cached(put)?.execute(values)?;
                     let old = "DELETE FROM encryption_requests WHERE (user_id, device_id, session_id) IN (SELECT user_id, device_id, session_id \

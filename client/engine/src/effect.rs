@@ -130,6 +130,8 @@ pub struct Ticket(pub u64);
 #[allow(clippy::large_enum_variant, reason = "lives for one step: a box would only cost an allocation")]
 pub enum Notice {
     Connection(Connection),
+    /// The cluster's level is too low for this client. It sends nothing there, and connects again after a delay.
+    ServerTooOld,
     Typing(TypingState),
     Presence(PresenceState),
     Signal(Signal),

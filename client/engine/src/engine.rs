@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use tertulia_shard_map::{ConversationId, Level, UserId};
-use tertulia_wire::client::{
-    ClientInfo, Command, CommandId, EncryptionPolicy, ErrorReply, Event, Outbound, Push, Reply,
+use tertulia_wire::{
+    client::{ClientInfo, Command, CommandId, EncryptionPolicy, ErrorReply, Event, Outbound, Push, Reply},
+    cluster::OLDEST,
 };
 
 use crate::{
@@ -48,7 +49,6 @@ pub(crate) enum InFlight {
     Renewal(String),
     Sync,
     /// The newest rows, before a sync from the beginning.
-    #[cfg(feature = "v0_6")]
     TopRows,
     History(ConversationId, Query),
     /// The new events of each of these conversations.
@@ -82,8 +82,6 @@ pub struct Engine {
     pub(crate) renewal: Renewal,
     pub(crate) rules: KnownRules,
     pub(crate) streams: Streams,
-    /// Whether the cluster has previews, streams and slow mode.
-    pub(crate) has_app_rules: bool,
     pub(crate) level: Level,
     /// The cluster's policy, from the last `welcome`.
     pub(crate) encryption: EncryptionPolicy,
@@ -127,8 +125,7 @@ impl Engine {
             renewal: Renewal::default(),
             rules: KnownRules::load(&loaded.conversations),
             streams: Streams::default(),
-            has_app_rules: false,
-            level: Level::ZERO,
+            level: OLDEST,
             encryption: EncryptionPolicy::Unset,
             welcomed_at_ms: None,
             permissions: None,
@@ -282,10 +279,10 @@ impl Engine {
         self.next_id += 1;
         self.in_flight.insert(id, in_flight);
         self.link.on_command_sent(step.now);
-        step.effects.push(Effect::Send(id, command.lowered_to(self.level)));
+        step.effects.push(Effect::Send(id, command));
     }
 
-    /// The cluster's feature level, as last received. It is zero for clusters before 0.3.0, which send none.
+    /// The cluster's level, as last received. It is never below [`OLDEST`].
     pub const fn level(&self) -> Level {
         self.level
     }
@@ -304,7 +301,6 @@ impl Engine {
             InFlight::Hello => self.on_hello_reply(reply, step),
             InFlight::Renewal(token) => self.renewed(token, &reply, step),
             InFlight::Sync => self.synced(reply, step),
-            #[cfg(feature = "v0_6")]
             InFlight::TopRows => self.on_top_rows(reply, step),
             InFlight::History(conversation, query) => self.fetched(conversation, query, reply, step),
             InFlight::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),
@@ -349,10 +345,8 @@ impl Engine {
                 let wait = self.rng.up_to(goaway.retry_after_ms);
                 self.link.leave_at(step.now + wait);
             }
-            #[cfg(feature = "v0_5")]
             Push::Upgraded(upgraded) => self.level = upgraded.level,
             // This client watches no rooms.
-            #[cfg(feature = "v0_5")]
             Push::RoomPage(_) | Push::RoomUpdate(_) | Push::RoomEnded(_) => {}
         }
     }

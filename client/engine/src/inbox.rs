@@ -3,11 +3,9 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use tertulia_shard_map::{ConversationId, Rev};
-#[cfg(feature = "v0_6")]
-use tertulia_wire::{client::PreviewQuery, cluster::SCREENS, limits::PREVIEWS_DEFAULT};
 use tertulia_wire::{
-    client::{Command, ConversationRow, ErrorReply, Event, Receipt, Reply, ResyncReason, SyncQuery},
-    limits::SYNC_PAGE_MAX,
+    client::{Command, ConversationRow, ErrorReply, Event, PreviewQuery, Receipt, Reply, ResyncReason, SyncQuery},
+    limits::{PREVIEWS_DEFAULT, SYNC_PAGE_MAX},
 };
 
 use crate::{
@@ -31,7 +29,6 @@ const EARLY_RECEIPTS_MAX: usize = 200;
 /// The progress of loading the newest conversations first. A full sync returns them last, so it starts only after the
 /// top of the list has been loaded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(not(feature = "v0_6"), expect(dead_code, reason = "earlier versions of the API lack the command"))]
 enum TopOfList {
     Wanted,
     AwaitingRows,
@@ -159,32 +156,26 @@ impl Engine {
     pub(crate) fn sync_if_due(&mut self, step: &mut Step<'_>) {
         self.load_top_of_list(step);
         // Refetch all rows only after a sync from the stored `rev`, because that sync detects a restored server.
-        if self.inbox.rereads && self.has_app_rules && self.inbox.is_settled() {
+        if self.inbox.rereads && self.inbox.is_settled() {
             (self.inbox.rev, self.inbox.due) = (Rev::ZERO, Some(step.now));
         }
         if self.inbox.due_at().is_some_and(|due| due <= step.now) {
             (self.inbox.due, self.inbox.is_in_flight) = (None, true);
             // Previews are needed only to catch up. Afterwards, pushes bring the messages.
-            let previews = self.has_app_rules && !self.inbox.is_current;
+            let previews = !self.inbox.is_current;
             let query =
                 SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX >> self.inbox.lost_pages), previews };
             self.send_command(Command::Sync(query), InFlight::Sync, step);
         }
     }
 
-    #[cfg_attr(
-        not(feature = "v0_6"),
-        expect(unused_variables, reason = "earlier versions of the API lack the command")
-    )]
     fn load_top_of_list(&mut self, step: &mut Step<'_>) {
         self.inbox.top = match self.inbox.top {
-            #[cfg(feature = "v0_6")]
-            TopOfList::Wanted if self.level >= SCREENS => {
+            TopOfList::Wanted => {
                 let query = PreviewQuery::newest((PREVIEWS_DEFAULT >> self.inbox.lost_pages).max(1));
                 self.send_command(Command::Previews(query), InFlight::TopRows, step);
                 TopOfList::AwaitingRows
             }
-            TopOfList::Wanted => TopOfList::Done,
             TopOfList::AwaitingNamesAndMessages if self.people.is_settled() && !self.repair.is_fetching() => {
                 TopOfList::Done
             }
@@ -193,7 +184,6 @@ impl Engine {
     }
 
     /// A refusal is not retried, because the sync brings these rows too.
-    #[cfg(feature = "v0_6")]
     pub(crate) fn on_top_rows(&mut self, reply: Reply, step: &mut Step<'_>) {
         self.inbox.top = TopOfList::AwaitingNamesAndMessages;
         if let Reply::PreviewPage(mut page) = reply {

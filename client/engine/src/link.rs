@@ -2,7 +2,7 @@
 
 use tertulia_wire::{
     client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply},
-    cluster::{APP_RULES, REQUIRED_ENCRYPTION},
+    cluster::OLDEST,
 };
 
 use crate::{
@@ -256,6 +256,11 @@ impl Engine {
     pub(crate) fn on_hello_reply(&mut self, reply: Reply, step: &mut Step<'_>) {
         let State::Greeting { since, .. } = self.link.state else { return };
         match reply {
+            // Such a server would refuse queued commands for good. Keep trying, because it may be upgraded at any time.
+            Reply::Welcome(welcome) if welcome.level.is_none_or(|level| level < OLDEST) => {
+                step.notify(Notice::ServerTooOld);
+                self.drop_link(None, step);
+            }
             Reply::Welcome(welcome) if welcome.user.user_id == self.user => {
                 self.link.attempt = 0;
                 self.link.ping_interval_ms = welcome.ping_interval_ms.clamp(1_000, 10 * 60_000);
@@ -268,14 +273,10 @@ impl Engine {
                 self.inbox.welcomed(welcome.rev, welcome.in_large_group, step.now);
                 self.watch_again(step);
                 self.level = welcome.level.unwrap_or_default();
-                self.has_app_rules = welcome.level >= Some(APP_RULES);
-                #[cfg(feature = "v0_6")]
-                self.welcomed_at_ms.clone_from(&welcome.now_ms);
+                self.welcomed_at_ms = welcome.now_ms;
                 self.encryption = welcome.encryption_policy();
                 step.changes.push(Change::EncryptionPolicy(self.encryption));
-                if self.level >= REQUIRED_ENCRYPTION {
-                    self.outbox.hold_plain_text(step.now);
-                }
+                self.outbox.hold_plain_text(step.now);
                 self.permissions = Some(Permissions {
                     users_open_direct: welcome.users_open_direct.unwrap_or(true),
                     users_create_groups: welcome.users_create_groups.unwrap_or(true),

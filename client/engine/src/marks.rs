@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Mark, Receipt, Reply};
+use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Mark, Receipt, Reply, SetIdle};
 
 use crate::{
     Change, Moment,
@@ -130,13 +130,8 @@ impl Engine {
     }
 
     pub(crate) fn send_due_receipts(&mut self, step: &mut Step<'_>) {
-        #[cfg(feature = "v0_4")]
         if std::mem::replace(&mut self.marks.is_session_idle, self.marks.is_idle) != self.marks.is_idle {
-            self.send_command(
-                Command::Idle(tertulia_wire::client::SetIdle::new(self.marks.is_idle)),
-                InFlight::Ephemeral,
-                step,
-            );
+            self.send_command(Command::Idle(SetIdle::new(self.marks.is_idle)), InFlight::Ephemeral, step);
         }
         self.marks.not_before = self.marks.not_before.filter(|at| *at > step.now);
         self.marks.paused.retain(|_, until| *until > step.now);

@@ -106,11 +106,7 @@ impl Engine {
         self.people.known.extend(&in_flight);
         if let Reply::Profiles(list) = reply {
             let absent = in_flight.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user));
-            if self.level >= tertulia_wire::cluster::TEAMS
-                || self.permissions.is_some_and(|it| !it.users_open_direct || !it.users_create_groups)
-            {
-                self.people.withheld.extend(absent.clone());
-            }
+            self.people.withheld.extend(absent.clone());
             self.people.absent.extend(absent);
             step.changes.push(Change::Profiles(list.users));
         }

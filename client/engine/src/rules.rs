@@ -76,11 +76,8 @@ impl Engine {
     }
 
     fn learn_settings(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
-        if self.rules.learn(conversation, settings) {
-            #[cfg(feature = "v0_5")]
-            if settings.encryption_on {
-                self.encryption_began(conversation);
-            }
+        if self.rules.learn(conversation, settings) && settings.encryption_on {
+            self.encryption_began(conversation);
         }
     }
 
@@ -100,6 +97,6 @@ impl Engine {
     pub(crate) fn may_be_slow(&self, conversation: ConversationId) -> bool {
         let is_known = self.windows.get(&conversation).is_some_and(|window| window.has_begun())
             && !self.refresh.is_stale(conversation);
-        self.has_app_rules && !conversation.is_direct() && (!is_known || self.rules.of(conversation).has_slow_mode)
+        !conversation.is_direct() && (!is_known || self.rules.of(conversation).has_slow_mode)
     }
 }

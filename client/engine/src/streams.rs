@@ -130,8 +130,7 @@ impl Engine {
         for (expired, _) in self.streams.open.extract_if(.., |(_, until)| *until <= now) {
             step.notify(Notice::Streams(expired.conversation));
         }
-        if self.has_app_rules
-            && !self.streams.wanted.is_empty()
+        if !self.streams.wanted.is_empty()
             && self.has_room()
             && !self.in_flight.values().any(|in_flight| *in_flight == InFlight::Streams)
             && let Some(conversation_id) = self.streams.wanted.pop_first()

@@ -12,10 +12,13 @@ mod sync;
 use std::assert_matches;
 
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Rev, Seq, SessionId, SlotCount, UserId};
-use tertulia_wire::client::{
-    Ack, ClientEventKind, ClientInfo, Command, CommandId, ConversationRow, ErrorCode, ErrorReply, Event, EventPush,
-    GoAway, Hello, HistoryPage, HistoryPages, MemberRole, NewMessage, Outbound, Profile, ProfileList, Push, Reply,
-    Resync, ResyncReason, RoleName, SendMessage, SessionLimits, SyncPage, Welcome,
+use tertulia_wire::{
+    client::{
+        Ack, ClientEventKind, ClientInfo, Command, CommandId, ConversationRow, ErrorCode, ErrorReply, Event, EventPush,
+        GoAway, Hello, HistoryPage, HistoryPages, MemberRole, NewMessage, Outbound, PreviewPage, Profile, ProfileList,
+        Push, Reply, Resync, ResyncReason, RoleName, SendMessage, SessionLimits, SyncPage, Welcome,
+    },
+    cluster::OLDEST,
 };
 
 use crate::{
@@ -82,6 +85,15 @@ impl Rig {
         assert_matches!(hello, Command::Hello(Hello { token: Some(_), .. }));
         self.answer(id, welcome(ANA, rev));
         assert_eq!(self.notices.last(), Some(&Notice::Connection(Connection::Online)));
+        self.skip_previews();
+    }
+
+    /// Answers a new device's request for its newest conversations with none, so that the sync begins.
+    fn skip_previews(&mut self) {
+        if let Some(place) = self.sent.iter().position(|(_, it)| matches!(it, Command::Previews(_))) {
+            let (id, _) = self.sent.remove(place);
+            self.answer(id, Reply::PreviewPage(PreviewPage::new(Vec::new(), false)));
+        }
     }
 
     fn take(&mut self, input: Input) {

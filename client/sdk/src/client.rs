@@ -2,7 +2,6 @@
 //! [`server_requests`], [`schedule`] and `keys`.
 
 mod actions;
-#[cfg(feature = "v0_5")]
 mod answers;
 mod error;
 mod files;
@@ -193,8 +192,8 @@ impl Client {
         &self.0.requests
     }
 
-    /// The reason why the client cannot connect, if there is one, such as an untrusted certificate, a wrong address or a ban.
-    /// Read it again after each [`ClientEvent::Connection`](crate::ClientEvent::Connection).
+    /// The reason why the client cannot connect, if there is one, such as an untrusted certificate, a wrong address, a ban
+    /// or a server that is too old. Read it again after each [`ClientEvent::Connection`](crate::ClientEvent::Connection).
     pub fn connection_problem(&self) -> Option<String> {
         self.0.problem.get()
     }
@@ -235,7 +234,6 @@ impl Client {
 
     /// Sets whether nobody is using the app, as when its window is hidden or has had no input for minutes. What arrives meanwhile
     /// is still notified on the user's devices.
-    #[cfg(feature = "v0_4")]
     pub fn set_idle(&self, is_idle: bool) {
         self.0.requests.send_input(Input::Idle(is_idle));
     }

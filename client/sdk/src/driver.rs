@@ -280,7 +280,6 @@ impl Driver {
             }
             let mut inputs = self.advance_uploads();
             self.advance_push();
-            self.encrypter.set_level(self.engine.level());
             if let Err(error) = self.encrypter.run_turn(&mut self.store) {
                 self.keys_failed(&error);
             }

@@ -59,6 +59,7 @@ pub use unreadable::{HeldMark, QueuedReport, ranges_over};
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum StoreError {
     #[error("database error")]
     Sqlite(#[from] rusqlite::Error),

@@ -151,7 +151,6 @@ impl Extra {
             replies: event.replies.as_deref().copied(),
             changed: event.changed.clone(),
             merged: event.merged.as_deref().copied(),
-            #[cfg(feature = "v0_6")]
             is_counted_poll: event.poll.is_some(),
             ..Self::of_content(event)
         }

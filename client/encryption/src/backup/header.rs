@@ -66,7 +66,7 @@ impl BackupHeader {
     }
 
     /// Encodes the header of a paused backup. It looks as if the backup was replaced by one whose key nobody has. So
-    /// clients up to 0.5.0, which know nothing of pausing, also stop writing and can still open the entries.
+    /// every device stops writing, and can still open the entries.
     pub fn paused_body(mut self, recovery: KeyDeviceId) -> String {
         let salt = std::mem::replace(&mut self.salt, PAUSED_SALT.to_owned());
         self.replaced.insert(0, Replaced { salt, check: self.check.clone(), key: None, closed: Some(recovery) });

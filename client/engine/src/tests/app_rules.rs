@@ -1,9 +1,6 @@
 //! Clearing, deletion, a newcomer's past, previews and streams.
 
-use tertulia_wire::{
-    client::{ConversationPreview, Kept, KeptConversation, PreviewPage, StreamDelta, StreamList},
-    cluster::SCREENS,
-};
+use tertulia_wire::client::{ConversationPreview, Kept, KeptConversation, StreamDelta, StreamList};
 
 use super::{
     restored_server::{answer, row, sync},
@@ -11,22 +8,22 @@ use super::{
 };
 
 fn online(loaded: Loaded, rev: u64) -> Rig {
-    online_at(tertulia_wire::cluster::APP_RULES, loaded, rev)
+    let mut rig = welcomed(loaded, rev);
+    rig.skip_previews();
+    rig
 }
 
-fn online_at(level: tertulia_shard_map::Level, loaded: Loaded, rev: u64) -> Rig {
+fn welcomed(loaded: Loaded, rev: u64) -> Rig {
     let mut rig = Rig::with(loaded);
     for input in [Input::Stage(Stage::Foreground), Input::Token(Some("token".into())), Input::Opened] {
         rig.take(input);
     }
-    welcome_at(&mut rig, level, rev);
+    answer_hello(&mut rig, rev);
     rig
 }
 
-fn welcome_at(rig: &mut Rig, level: tertulia_shard_map::Level, rev: u64) {
-    let Reply::Welcome(welcome) = welcome(ANA, rev) else { panic!("no welcome") };
-    let welcome = Welcome { level: Some(level), ..welcome };
-    answer(rig, |it| matches!(it, Command::Hello(_)), Reply::Welcome(welcome));
+fn answer_hello(rig: &mut Rig, rev: u64) {
+    answer(rig, |it| matches!(it, Command::Hello(_)), welcome(ANA, rev));
 }
 
 fn receive(rig: &mut Rig, message: Event) {
@@ -113,7 +110,6 @@ fn a_newcomer_fetches_the_past_only_where_it_is_readable() {
 #[test]
 fn a_preview_of_the_only_missing_message_saves_a_request() {
     let with_previews = |it: &Command| matches!(it, Command::Sync(it) if it.previews);
-    assert!(!asks(&Rig::online(5), with_previews), "an older server would refuse the field");
     for (seq, edited_at_ms, expected) in [(1, None, vec![1]), (1, Some(5), vec![]), (2, None, vec![])] {
         let mut rig = online(loaded(), 5);
         assert!(asks(&rig, with_previews));
@@ -135,8 +131,7 @@ fn is_sync_from_the_beginning(command: &Command) -> bool {
 
 #[test]
 fn a_new_device_fetches_previews_of_its_newest_conversations_before_it_syncs() {
-    let (mut rig, conversation_id) =
-        (online_at(SCREENS, Loaded { profiles: vec![ANA], ..loaded() }, 5), conversation());
+    let (mut rig, conversation_id) = (welcomed(Loaded { profiles: vec![ANA], ..loaded() }, 5), conversation());
     let shortened = Some(event(1, BEA, "b"));
     let preview = Some(Box::new(ConversationPreview { last_message: shortened, ..ConversationPreview::default() }));
     let rows = vec![ConversationRow { preview, ..row(conversation_id, 1, 1) }];
@@ -154,15 +149,15 @@ fn a_new_device_fetches_previews_of_its_newest_conversations_before_it_syncs() {
 
 #[test]
 fn sync_starts_at_once_if_the_preview_request_fails_or_the_device_has_synced_before() {
-    let mut rig = online_at(SCREENS, loaded(), 5);
+    let mut rig = welcomed(loaded(), 5);
     answer(&mut rig, is_previews, Reply::Error(ErrorReply::new(ErrorCode::Unavailable, "")));
     assert!(asks(&rig, is_sync_from_the_beginning));
-    assert!(!asks(&online_at(SCREENS, Loaded { rev: Rev::new(3), ..loaded() }, 5), is_previews));
+    assert!(!asks(&welcomed(Loaded { rev: Rev::new(3), ..loaded() }, 5), is_previews));
 }
 
 #[test]
 fn the_preview_page_size_halves_after_each_disconnect_mid_request() {
-    let (mut rig, mut limits) = (online_at(SCREENS, loaded(), 5), Vec::new());
+    let (mut rig, mut limits) = (welcomed(loaded(), 5), Vec::new());
     for _ in 0..7 {
         limits.extend(rig.sent.drain(..).find_map(|(_, command)| match command {
             Command::Previews(query) => query.limit,
@@ -171,7 +166,7 @@ fn the_preview_page_size_halves_after_each_disconnect_mid_request() {
         rig.take(Input::Closed { code: None });
         rig.wait(1);
         rig.take(Input::Opened);
-        welcome_at(&mut rig, SCREENS, 5);
+        answer_hello(&mut rig, 5);
     }
     assert_eq!(limits, [20, 10, 5, 2, 1, 1, 1]);
 }

@@ -2,6 +2,8 @@
 
 use std::assert_matches;
 
+use tertulia_shard_map::Level;
+
 use super::*;
 
 #[test]
@@ -59,6 +61,26 @@ fn a_token_of_another_user_stops_the_engine() {
     let (id, _) = rig.sent.pop().expect("hello");
     rig.answer(id, welcome(BEA, 0));
     assert_eq!(rig.notices.last(), Some(&Notice::Connection(Connection::Stopped(StopReason::WrongUser))));
+}
+
+#[test]
+fn a_server_that_is_too_old_gets_no_command_until_it_is_upgraded() {
+    let mut rig = Rig::new();
+    rig.enqueue(1, "waits");
+    rig.take(Input::Stage(Stage::Foreground));
+    rig.take(Input::Token(Some("token".into())));
+    for level in [None, Some(Level::new(OLDEST.get() - 1))] {
+        rig.take(Input::Opened);
+        let (id, _) = rig.sent.pop().expect("hello");
+        let Reply::Welcome(welcome) = welcome(ANA, 0) else { panic!("no welcome") };
+        rig.answer(id, Reply::Welcome(Welcome { level, ..welcome }));
+        assert_eq!(rig.notices.pop(), Some(Notice::ServerTooOld));
+        assert_eq!(rig.done.pop(), Some(Effect::Close));
+        assert_eq!(rig.sent, []);
+        rig.wait(1);
+    }
+    rig.send_hello(0);
+    assert_matches!(&rig.take_messages()[..], [(_, text)] if text == "waits");
 }
 
 #[test]

@@ -18,12 +18,9 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         in_large_group: false,
         ping_interval_ms: PING_MS,
         token_expires_in_ms: None,
-        level: None,
-        #[cfg(feature = "v0_4")]
+        level: Some(OLDEST),
         uploads: None,
-        #[cfg(feature = "v0_4")]
         users_require_encryption: None,
-        #[cfg(feature = "v0_5")]
         encryption: None,
         users_open_direct: None,
         locked_profile_fields: Vec::new(),

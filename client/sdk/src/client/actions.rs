@@ -283,7 +283,6 @@ impl Client {
     ///
     /// # Errors
     /// As for [`send`](Self::send).
-    #[cfg(feature = "v0_4")]
     pub fn ban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::Ban(change)).map(|_| ())
@@ -293,7 +292,6 @@ impl Client {
     ///
     /// # Errors
     /// As for [`send`](Self::send).
-    #[cfg(feature = "v0_4")]
     pub fn unban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::Unban(change)).map(|_| ())

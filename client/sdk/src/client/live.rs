@@ -66,7 +66,7 @@ impl Client {
 
 /// A message that is being written. Dropping it cancels it.
 ///
-/// Offline, in an encrypted conversation and with an older server, others see only the finished message.
+/// Offline and in an encrypted conversation, others see only the finished message.
 #[derive(Debug)]
 pub struct StreamWriter {
     client: Client,

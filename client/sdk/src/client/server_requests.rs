@@ -18,6 +18,7 @@ pub const ASK_LIMIT: Duration = Duration::from_secs(15);
 
 /// A member of a group, as reported by the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct GroupMember {
     pub user: UserId,
     pub role: RoleName,

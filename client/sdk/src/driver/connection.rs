@@ -23,9 +23,7 @@ impl Driver {
                 self.step(Input::Opened, effects);
             }
             SocketEvent::NotOpened { retry_after_ms, why } => {
-                if self.setup.problem.set(Some(why)) {
-                    self.announcer.notify(ClientEvent::Connection(self.connection));
-                }
+                self.report_problem(why);
                 self.step(Input::NotOpened { retry_after_ms }, effects);
             }
             SocketEvent::Received(envelopes) => {
@@ -36,6 +34,13 @@ impl Driver {
                 self.frames = None;
                 self.step(Input::Closed { code }, effects);
             }
+        }
+    }
+
+    /// Records why there is no connection. The app is notified once for each reason, not for each attempt.
+    pub(super) fn report_problem(&mut self, why: String) {
+        if self.setup.problem.set(Some(why)) {
+            self.announcer.notify(ClientEvent::Connection(self.connection));
         }
     }
 

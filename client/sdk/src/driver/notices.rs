@@ -9,6 +9,8 @@ use super::{
 };
 use crate::{changes::ClientEvent, encryption::Encrypter};
 
+const SERVER_TOO_OLD: &str = "the server is too old for this client: upgrade it to 0.6.0 or later";
+
 impl Driver {
     pub(super) fn notify(&mut self, notice: Notice) {
         let event = match notice {
@@ -16,6 +18,7 @@ impl Driver {
                 self.on_connection_changed(connection);
                 ClientEvent::Connection(connection)
             }
+            Notice::ServerTooOld => return self.report_problem(SERVER_TOO_OLD.to_owned()),
             Notice::Typing(it) => ClientEvent::Typing {
                 conversation: it.conversation_id,
                 user: it.user_id,
@@ -69,7 +72,7 @@ impl Driver {
         if connection == Connection::Online {
             self.setup.problem.set(None);
             self.setup.live.state().permissions = self.engine.permissions();
-            self.encrypter.online(&self.router, self.engine.token().unwrap_or_default(), self.engine.level());
+            self.encrypter.online(&self.router, self.engine.token().unwrap_or_default());
         } else {
             self.encrypter.offline();
             self.uploads.offline();

@@ -2,11 +2,8 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use tertulia_client_engine::SealFailure;
 use tertulia_client_store::{PushChange, StoreError};
-use tertulia_shard_map::Level;
-use tertulia_wire::cluster::MOBILE;
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep},
@@ -48,9 +45,8 @@ impl Driver {
         let Some(server) = self.encrypter.connected() else { return };
         match self.store.reads().next_push_change() {
             Ok(Some(change)) => {
-                let body = change.registration.clone().map(|body| lowered(body, self.engine.level()));
                 self.registrar.task.spawn(async move {
-                    let result = match body {
+                    let result = match &change.registration {
                         Some(body) => server.register_device(body.to_string()).await,
                         None => server.unregister_device(change.device).await,
                     };
@@ -81,33 +77,5 @@ impl Driver {
     fn push_not_stored(&mut self, error: &StoreError) {
         self.announcer.notify(ClientEvent::StorageFailed { reason: explain(error) });
         self.registrar.pause(Duration::ZERO);
-    }
-}
-
-/// Drops the optional fields that an older cluster would refuse. `app` and an unsupported `provider` stay, so that the
-/// cluster refuses a registration that could not work.
-fn lowered(mut body: Value, level: Level) -> Value {
-    if let Some(fields) = body.as_object_mut().filter(|_| level < MOBILE) {
-        fields.retain(|name, value| match name.as_str() {
-            "token" | "platform" | "app_version" | "shared" | "app" => true,
-            "provider" => !matches!(value.as_str(), Some("fcm" | "webpush")),
-            _ => false,
-        });
-    }
-    body
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn push_registration_for_an_older_cluster_omits_newer_fields_but_keeps_an_apns_provider() {
-        let body = |provider: &str| json!({ "token": "t", "provider": provider, "language": "es" });
-        assert_eq!(lowered(body("fcm"), MOBILE), body("fcm"));
-        assert_eq!(lowered(body("fcm"), Level::ZERO), json!({ "token": "t" }));
-        assert_eq!(lowered(body("apns"), Level::ZERO), json!({ "token": "t", "provider": "apns" }));
     }
 }

@@ -10,10 +10,7 @@ use std::{
 use tertulia_client_engine::{Change, Connection, Input, RequestFailure, Ticket};
 use tertulia_client_store::{HeldMark, MissingKeys, QueuedReport, Shown};
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_wire::{
-    client::{Command, Reply},
-    cluster::READING,
-};
+use tertulia_wire::client::{Command, KeepConversation, Reply};
 use tokio::time::Instant;
 use ulid::Ulid;
 
@@ -115,13 +112,8 @@ impl Driver {
             && self.reading.in_flight.is_none()
             && let Some(report) = self.store.next_report()?
         {
-            if let Some(command) = command_of(&report).filter(|_| self.engine.level() >= READING) {
-                self.reading.in_flight = Some(report);
-                inputs.push(Input::Request { ticket: TICKET, command });
-            } else {
-                self.store.report_sent(&report)?;
-                inputs.extend(self.examine(report.conversation)?);
-            }
+            inputs.push(Input::Request { ticket: TICKET, command: command_of(&report) });
+            self.reading.in_flight = Some(report);
         }
         Ok(())
     }
@@ -187,15 +179,8 @@ impl Driver {
     }
 }
 
-#[cfg(feature = "v0_6")]
-#[allow(clippy::unnecessary_wraps, reason = "there is no such command without the feature")]
-fn command_of(report: &QueuedReport) -> Option<Command> {
-    let mut keep = tertulia_wire::client::KeepConversation::new(report.conversation, crate::KeptChange::default());
+fn command_of(report: &QueuedReport) -> Command {
+    let mut keep = KeepConversation::new(report.conversation, crate::KeptChange::default());
     keep.unreadable = Some(report.range);
-    Some(Command::Keep(keep))
-}
-
-#[cfg(not(feature = "v0_6"))]
-const fn command_of(_: &QueuedReport) -> Option<Command> {
-    None
+    Command::Keep(keep)
 }

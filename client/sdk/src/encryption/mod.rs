@@ -30,7 +30,7 @@ use rustls::ClientConfig;
 use tertulia_client_encryption::{Encryption, EncryptionError};
 use tertulia_client_engine::{Change, Input, Order, RequestFailure, SealFailure, Ticket};
 use tertulia_client_store::{Store, Touched};
-use tertulia_shard_map::{Level, QueuePosition, UserId};
+use tertulia_shard_map::{QueuePosition, UserId};
 use tertulia_wire::client::{ErrorCode, ErrorReply, Reply};
 use tokio::time::Instant;
 
@@ -169,9 +169,9 @@ impl Encrypter {
     // --- the connection ---
 
     /// Reports a new connection. Key requests go to the same router.
-    pub fn online(&mut self, socket: &str, token: &str, level: Level) {
+    pub fn online(&mut self, socket: &str, token: &str) {
         self.offline();
-        self.server = Server::new(self.http.clone(), socket, token.to_owned(), level);
+        self.server = Server::new(self.http.clone(), socket, token.to_owned());
         self.backoff_until = None;
         self.begin();
     }
@@ -180,14 +180,6 @@ impl Encrypter {
         (self.is_due, self.refused) = (true, None);
         if self.server.is_some() && !self.is_erased {
             self.fetches = Fetch::Due;
-        }
-    }
-
-    /// Follows the cluster's level, which can rise during a connection and then allows a recovery device.
-    pub fn set_level(&mut self, level: Level) {
-        self.encryption.has_reports = cfg!(feature = "v0_6") && level >= tertulia_wire::cluster::READING;
-        if let Some(server) = self.server.as_mut().filter(|it| it.level < level) {
-            (server.level, self.is_due) = (level, true);
         }
     }
 

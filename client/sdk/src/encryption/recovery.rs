@@ -178,7 +178,7 @@ impl Encrypter {
         if self.recovery.is_busy || self.is_publishing() || self.is_erased {
             return Ok(());
         }
-        let is_stuck = (!self.is_published || self.is_backing_off()) && server.has_recovery();
+        let is_stuck = !self.is_published || self.is_backing_off();
         let is_late = self.recovery.replacements.iter().any(|(deadline, ..)| *deadline < Instant::now());
         if is_late || (is_stuck && self.encryption.backup_id(store.connection())?.is_some()) {
             self.recovery.give_up();
@@ -229,7 +229,7 @@ impl Encrypter {
             return Ok(true);
         };
         let is_paused = encryption.is_recovery_removed(store.connection())?;
-        if is_paused && server.has_recovery() {
+        if is_paused {
             // No device of the user publishes a recovery device for a paused header, so this one is an intruder's.
             if is_paused_header(&header) && encryption.lists_recovery_of(store.connection(), &header)? {
                 self.abandon_backup(store)?;
@@ -239,7 +239,7 @@ impl Encrypter {
         }
         let Progress { taken, acknowledged, is_collected, .. } = recovery.progress;
         match recovery.progress.device.as_ref().map(|it| it.address.device) {
-            None if server.has_recovery() => {
+            None => {
                 // The server has other keys for this recovery device. Only a new backup can fix that.
                 if recovery.refused.as_ref() == Some(&header) {
                     self.abandon_backup(store)?;
@@ -291,9 +291,7 @@ impl Encrypter {
             _ => self.encryption.listed_removed_recovery(store.connection())?,
         };
         let closed = &mut self.recovery.closed;
-        let Some(removed) =
-            removed.filter(|it| server.keeps_queues() && !closed.contains(it) && closed.len() < CLOSED_MAX)
-        else {
+        let Some(removed) = removed.filter(|it| !closed.contains(it) && closed.len() < CLOSED_MAX) else {
             return Ok(false);
         };
         closed.push(removed);

@@ -17,11 +17,8 @@ use tertulia_client_encryption::{
     RecoveryDevice, SendResult, WaitingMessage,
 };
 use tertulia_client_engine::SealFailure;
-use tertulia_shard_map::{DeviceId, KeyDeviceId, Level, QueuePosition, UserId};
-use tertulia_wire::{
-    client::{ErrorCode, ErrorReply},
-    cluster::{READING, RECOVERY_DEVICES},
-};
+use tertulia_shard_map::{DeviceId, KeyDeviceId, QueuePosition, UserId};
+use tertulia_wire::client::{ErrorCode, ErrorReply};
 
 pub use files::TRANSFER_TIMEOUT;
 pub use progress::Progress;
@@ -86,7 +83,6 @@ pub struct Server {
     base: String,
     /// Shared by all clones: an upload can outlast the token with which it began.
     token: tokio::sync::watch::Sender<String>,
-    pub level: Level,
 }
 
 #[derive(Deserialize)]
@@ -148,7 +144,7 @@ pub struct EntryPage {
 
 impl Server {
     /// Derives the API's address from the router's WebSocket URL.
-    pub fn new(http: reqwest::Client, socket: &str, token: String, level: Level) -> Option<Self> {
+    pub fn new(http: reqwest::Client, socket: &str, token: String) -> Option<Self> {
         let (scheme, rest) = socket.split_once("://")?;
         let scheme = match scheme {
             "wss" => "https",
@@ -157,21 +153,7 @@ impl Server {
         };
         let authority = rest.split(['/', '?', '#']).next()?;
         let token = tokio::sync::watch::Sender::new(token);
-        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token, level })
-    }
-
-    /// Whether the cluster has recovery devices, and conditional writes to a backup.
-    pub fn has_recovery(&self) -> bool {
-        self.level >= RECOVERY_DEVICES
-    }
-
-    /// Whether a new header closes the old recovery device, and keeps its queue.
-    pub fn keeps_queues(&self) -> bool {
-        self.level >= READING
-    }
-
-    pub fn has_device_ids(&self) -> bool {
-        self.level >= READING
+        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token })
     }
 
     pub fn set_token(&self, token: &str) {
@@ -232,10 +214,7 @@ impl Server {
     }
 
     pub async fn devices(&self, users: &[UserId]) -> Result<Vec<DeviceKeys>, RestError> {
-        let mut query = json!({ "user_ids": users });
-        if self.has_recovery() {
-            query["recovery"] = true.into();
-        }
+        let query = json!({ "user_ids": users, "recovery": true });
         let found: Devices = self.read(Method::POST, "keys/query", Some(query.to_string())).await?;
         Ok(found.devices)
     }
@@ -288,18 +267,14 @@ impl Server {
 
     /// Replaces the backup's header, provided that the server's is still `replaced`. Entries are unchanged.
     pub async fn begin_backup(&self, header: &str, replaced: Option<&str>) -> Result<(), RestError> {
-        let mut put = json!({ "body": header });
-        if self.keeps_queues() {
-            put["keeps_queue"] = true.into();
-        }
-        let put = self.if_header(put, replaced);
-        self.call(Method::PUT, "keys/backup", Some(put)).await.map(|_| ())
+        let put = json!({ "body": header, "keeps_queue": true, "if_header": replaced.unwrap_or_default() });
+        self.call(Method::PUT, "keys/backup", Some(put.to_string())).await.map(|_| ())
     }
 
     /// Pauses the backup with the header `body`, which closes its recovery device. It does nothing if the backup is paused
-    /// or unreadable, or the cluster cannot keep that device's queue.
+    /// or unreadable.
     pub async fn pause_backup(&self, body: &str) -> Result<(), RestError> {
-        let Some(header) = BackupHeader::from_body(body).ok().filter(|it| !it.is_paused && self.keeps_queues()) else {
+        let Some(header) = BackupHeader::from_body(body).ok().filter(|it| !it.is_paused) else {
             return Ok(());
         };
         let paused = header.paused_body(RecoveryDevice::id_of(body));
@@ -312,15 +287,8 @@ impl Server {
 
     /// Stores entries, provided that the backup's header has not changed.
     pub async fn back_up(&self, entries: &[BackupEntry], header: &str) -> Result<(), RestError> {
-        let put = self.if_header(json!({ "entries": entries }), Some(header));
-        self.call(Method::POST, "keys/backup/entries", Some(put)).await.map(|_| ())
-    }
-
-    fn if_header(&self, mut body: serde_json::Value, header: Option<&str>) -> String {
-        if self.has_recovery() {
-            body["if_header"] = header.unwrap_or_default().into();
-        }
-        body.to_string()
+        let put = json!({ "entries": entries, "if_header": header });
+        self.call(Method::POST, "keys/backup/entries", Some(put.to_string())).await.map(|_| ())
     }
 
     pub async fn entries(&self, after: Option<&str>) -> Result<EntryPage, RestError> {
@@ -382,14 +350,13 @@ fn refusal(status: StatusCode, body: &[u8]) -> RestError {
 
 #[cfg(test)]
 mod tests {
-    use super::{Level, Server, escaped, http};
+    use super::{Server, escaped, http};
     use crate::tls::{Trust, config};
 
     #[test]
     fn the_rest_base_url_is_derived_from_the_websocket_url() {
         let http = http(&config(&Trust::WebPki).unwrap()).unwrap();
-        let base =
-            |socket: &str| Server::new(http.clone(), socket, String::new(), Level::ZERO).map(|server| server.base);
+        let base = |socket: &str| Server::new(http.clone(), socket, String::new()).map(|server| server.base);
         assert_eq!(base("wss://chat.example/v1/ws").as_deref(), Some("https://chat.example/v1"));
         assert_eq!(base("ws://127.0.0.1:80/v1/ws?x").as_deref(), Some("http://127.0.0.1:80/v1"));
         assert_eq!(base("chat.example"), None);

@@ -302,7 +302,7 @@ mod tests {
     use tertulia_client_encryption::{Encryption, PickleKey};
     use tertulia_client_engine::{Input, SealFailure};
     use tertulia_client_store::Draft;
-    use tertulia_shard_map::{DirectPair, Level};
+    use tertulia_shard_map::DirectPair;
     use tertulia_wire::client::{Command, SendMessage};
 
     use super::*;
@@ -321,7 +321,7 @@ mod tests {
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
         let mut changes = encrypter.announcer.observe();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", Level::ZERO);
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
         let refused = ErrorReply::new(ErrorCode::LimitReached, "too many devices");
         encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused.clone()))), &mut store).unwrap();
         assert_eq!(changes.next().await, Some(ClientEvent::Devices(ana)));
@@ -349,7 +349,7 @@ mod tests {
         let encryption = Encryption::open(store.connection(), ana, PickleKey::random()).unwrap();
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", Level::ZERO);
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
         encrypter.is_published = true;
         for _ in 0..2 {
             let (answer, answered) = std::sync::mpsc::sync_channel(1);

@@ -172,7 +172,7 @@ impl Encrypter {
     /// are. [`lists_checked`](Self::lists_checked) then follows.
     fn expire_lists(&mut self, order: Order, members: &[UserId], store: &mut Store) -> Result<bool, EncryptionError> {
         let is_large = members.len() > SMALL_MEMBERS_MAX;
-        if let Some(server) = self.server.clone().filter(|it| is_large && it.has_device_ids()) {
+        if is_large && let Some(server) = self.server.clone() {
             if !std::mem::replace(&mut self.is_querying, true) {
                 self.tasks.device_ids(server, order, members.to_vec());
             }

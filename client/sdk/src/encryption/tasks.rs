@@ -268,11 +268,11 @@ async fn begin_backup(
         BackupSecret::RecoveryKey { key, .. } => (key, server.backup().await?, known),
         BackupSecret::Supplied { secret, replaced, known: given } => (secret, replaced, given.or(known)),
     };
-    let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };
+    let listed = if replaced.is_some() { Some(server.devices(&[user]).await?) } else { None };
     let body = replaced.as_deref().unwrap_or_default();
     let mut backup = match BackupHeader::from_body(body) {
         Ok(mut older) => {
-            older.closed = older.closed.or(server.keeps_queues().then(|| RecoveryDevice::id_of(body)));
+            older.closed.get_or_insert_with(|| RecoveryDevice::id_of(body));
             NewBackup::replacing(&recovery, older, known)
         }
         Err(_) => NewBackup::begin(&recovery),

@@ -6,7 +6,7 @@ use std::{assert_matches, fs, time::Duration};
 
 use tertulia_client_encryption::{Encryption, PickleKey};
 use tertulia_client_store::Store;
-use tertulia_shard_map::{Level, UserId};
+use tertulia_shard_map::UserId;
 use tertulia_wire::client::{ErrorCode, ErrorReply};
 use tokio::time::Instant;
 
@@ -62,7 +62,7 @@ async fn decryption_pauses_on_a_full_disk_instead_of_busy_looping() {
 #[tokio::test]
 async fn keys_that_could_not_be_made_on_a_full_disk_are_published_once_there_is_room() {
     let (mut encrypter, mut store) = encrypter();
-    encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", Level::ZERO);
+    encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
     fill(&mut store, "encryption_account");
     assert!(encrypter.run_turn(&mut store).is_err());
     encrypter.pause();

@@ -8,10 +8,13 @@ use std::{
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::json;
-use tertulia_shard_map::{DirectPair, EventId, Rev, SessionId, UserId};
-use tertulia_wire::client::{
-    Ack, Command, ErrorCode, ErrorReply, Format, Profile, ProfileList, Reply, SendMessage, SessionLimits, SyncPage,
-    Welcome, decode_commands, encode_reply,
+use tertulia_shard_map::{DirectPair, EventId, Level, Rev, SessionId, UserId};
+use tertulia_wire::{
+    client::{
+        Ack, Command, ErrorCode, ErrorReply, Format, Profile, ProfileList, Reply, SendMessage, SessionLimits, SyncPage,
+        Welcome, decode_commands, encode_reply,
+    },
+    cluster::OLDEST,
 };
 use tokio::net::{TcpListener, TcpStream};
 use tokio_tungstenite::{
@@ -31,6 +34,7 @@ type Received = Arc<Mutex<Vec<(u32, Command)>>>;
 pub struct Server {
     pub url: String,
     received: Received,
+    level: Arc<Mutex<Level>>,
 }
 
 impl Server {
@@ -40,17 +44,24 @@ impl Server {
         let url = format!("ws://{}/v1/ws", listener.local_addr().unwrap());
         let received = Received::default();
         let log = received.clone();
+        let level = Arc::new(Mutex::new(OLDEST));
+        let announced = level.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         thread::spawn(move || {
             runtime.block_on(async {
                 let listener = TcpListener::from_std(listener).unwrap();
                 for connection in 1..u32::MAX {
                     let (stream, _) = listener.accept().await.unwrap();
-                    tokio::spawn(serve(stream, connection, log.clone()));
+                    tokio::spawn(serve(stream, connection, log.clone(), announced.clone()));
                 }
             });
         });
-        Self { url, received }
+        Self { url, received, level }
+    }
+
+    /// Sets the level in the `welcome` of later connections.
+    pub fn set_level(&self, level: Level) {
+        *self.level.lock().unwrap() = level;
     }
 
     /// Waits for a matching command on a connection whose number is above `after`, and returns that number.
@@ -78,7 +89,7 @@ impl Server {
     }
 }
 
-async fn serve(stream: TcpStream, connection: u32, received: Received) {
+async fn serve(stream: TcpStream, connection: u32, received: Received, level: Arc<Mutex<Level>>) {
     #[allow(clippy::result_large_err, reason = "the library's own type")]
     let subprotocol = |_: &Request, mut response: Response| -> Result<Response, ErrorResponse> {
         let name = HeaderValue::from_static(Format::MessagePack.subprotocol());
@@ -92,7 +103,7 @@ async fn serve(stream: TcpStream, connection: u32, received: Received) {
         for command in decode_commands(Format::MessagePack, &frame).unwrap() {
             let reply = command.command.map_or_else(Reply::Error, |command| {
                 received.lock().unwrap().push((connection, command.clone()));
-                answer(command)
+                answer(command, *level.lock().unwrap())
             });
             let mut frame = Vec::new();
             encode_reply(Format::MessagePack, command.id, &reply, &mut frame);
@@ -103,9 +114,9 @@ async fn serve(stream: TcpStream, connection: u32, received: Received) {
     }
 }
 
-fn answer(command: Command) -> Reply {
+fn answer(command: Command, level: Level) -> Reply {
     match command {
-        Command::Hello(_) => Reply::Welcome(welcome()),
+        Command::Hello(_) => Reply::Welcome(welcome(level)),
         Command::Sync(query) => Reply::SyncPage(SyncPage {
             conversations: Vec::new(),
             rev: query.rev,
@@ -131,7 +142,7 @@ fn acked(message: &SendMessage) -> Reply {
     Reply::Ack(Ack { temp_id: message.temp_id.clone(), message: serde_json::from_value(event).unwrap() })
 }
 
-fn welcome() -> Welcome {
+fn welcome(level: Level) -> Welcome {
     let user = Profile::bare(UserId::from_u128(ANA.to_u128()));
     let limits = SessionLimits {
         frame_bytes: 65_536,
@@ -148,12 +159,9 @@ fn welcome() -> Welcome {
         in_large_group: false,
         ping_interval_ms: 25_000,
         token_expires_in_ms: None,
-        level: None,
-        #[cfg(feature = "v0_4")]
+        level: Some(level),
         uploads: None,
-        #[cfg(feature = "v0_4")]
         users_require_encryption: None,
-        #[cfg(feature = "v0_5")]
         encryption: None,
         users_open_direct: None,
         locked_profile_fields: Vec::new(),

@@ -1,9 +1,13 @@
 //! The first message to a user, and closing the client.
 
-use tertulia_wire::client::{Command, KeptChange};
+use tertulia_shard_map::Level;
+use tertulia_wire::{
+    client::{Command, KeptChange},
+    cluster::OLDEST,
+};
 
-use super::{ANA, BEA, DEADLINE, open, server::Server};
-use crate::{Client, MessageStatus, Options, Stage};
+use super::{ANA, BEA, DEADLINE, open, server::Server, until};
+use crate::{Client, ClientEvent, Connection, MessageStatus, Options, Stage};
 
 #[test]
 fn the_first_direct_message_carries_the_recipients_user_id() {
@@ -18,6 +22,32 @@ fn the_first_direct_message_carries_the_recipients_user_id() {
         |command| matches!(command, Command::Send(message) if message.to == Some(BEA)),
     );
     assert_eq!(server.messages().len(), 1);
+}
+
+#[test]
+fn a_server_that_is_too_old_is_reported_once_and_gets_the_outbox_after_its_upgrade() {
+    let server = Server::start();
+    server.set_level(Level::new(OLDEST.get() - 1));
+    let folder = tempfile::tempdir().unwrap();
+    let client = open(folder.path().join("ana.db"), vec![server.url.clone()]);
+    let mut changes = client.changes();
+    client.send_to(BEA, "hola").unwrap();
+    client.set_stage(Stage::Foreground);
+    server.wait_for(2, "a third attempt", |command| matches!(command, Command::Hello(_)));
+    assert!(client.connection_problem().unwrap().contains("too old for this client: upgrade it to 0.6.0"));
+    assert!(server.messages().is_empty());
+
+    server.set_level(OLDEST);
+    let mut states = Vec::new();
+    while states.last() != Some(&Connection::Online) {
+        let event = until(&mut changes, "the connection", |it| matches!(it, ClientEvent::Connection(_)));
+        let ClientEvent::Connection(state) = event else { continue };
+        states.push(state);
+    }
+    // The second event announces the problem.
+    assert_eq!(states, [Connection::Connecting, Connection::Connecting, Connection::Online]);
+    assert_eq!(client.connection_problem(), None);
+    server.wait_for(0, "the message", |command| matches!(command, Command::Send(_)));
 }
 
 #[test]

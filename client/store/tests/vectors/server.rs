@@ -191,6 +191,7 @@ impl Server {
             }
             "conversation:keep" => return ("kept", json!({ "conversation_id": id, "kept": { "version": 1 } })),
             "profile:get" => return ("profile:list", json!({ "users": [] })),
+            "conversation:previews" => return ("preview:page", json!({ "conversations": [], "has_more": false })),
             "ping" => return ("pong", json!({})),
             "dm:send" => json!({ "thread_seq": data["thread"].as_str().map(seq_of) }),
             "dm:edit" => json!({ "kind": "edit" }),
@@ -214,7 +215,7 @@ impl Server {
     fn welcome(&self) -> Value {
         let usual = json!({
             "user": { "user_id": ME }, "session_id": ME, "rev": self.rev, "in_large_group": false, "ping_interval_ms": 25_000,
-            "level": 15,
+            "level": tertulia_wire::cluster::OLDEST,
             "limits": {
                 "frame_bytes": 65_536, "frame_envelopes": 64, "content_bytes": 16_384, "ciphertext_bytes": 32_768, "temp_id_bytes": 64,
                 "commands_in_flight": 64,
