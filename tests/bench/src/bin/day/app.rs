@@ -13,13 +13,12 @@ use clap::ValueEnum;
 use tertulia_shard_map::{ConversationId, DirectPair, Rev, Seq, UserId};
 use tertulia_wire::client::{
     Command, ConversationQuery, ConversationRow, Event, HistoryPage, HistoryQuery, ListBlocks, Mark, PresenceQuery,
-    PreviewQuery, ProfileQuery, ProfileVersion, Reply, SendMessage, SetTyping, SyncProfiles, SyncQuery,
+    PreviewQuery, ProfileVersion, Reply, SendMessage, SetTyping, SyncProfiles, SyncQuery,
 };
 
 use crate::chat::Chat;
 
 const ROWS_ON_SCREEN: usize = 15;
-const WATCHED_MAX: usize = 150;
 const PROFILES_PER_QUERY: usize = 100;
 const PREVIEWS_PER_QUERY: usize = 20;
 const MARKS_AT_ONCE: usize = 4;
@@ -29,20 +28,15 @@ const REPAIR_PAGE: u32 = 200;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, serde::Serialize)]
 pub enum ClientKind {
-    /// This checkout's client, which fetches what is on screen. It needs level 19.
+    /// This checkout's client, which fetches what is on screen.
     #[serde(rename = "current")]
     Current,
-    /// Release 0.5.0's, which fetches all profiles and previews, and watches up to 150 people.
-    #[value(name = "0.5.0")]
-    #[serde(rename = "0.5.0")]
-    V0_5,
     /// An XMPP client, for ejabberd.
     #[serde(rename = "xmpp")]
     Xmpp,
 }
 
 pub struct App {
-    kind: ClientKind,
     me: UserId,
     pub rev: Rev,
     chats: HashMap<ConversationId, Chat>,
@@ -73,23 +67,23 @@ struct SessionState {
 
 impl App {
     /// An app that has never started.
-    pub fn new(kind: ClientKind, me: UserId) -> Self {
+    pub fn new(me: UserId) -> Self {
         let (chats, profiles, session) = Default::default();
-        Self { kind, me, rev: Rev::ZERO, chats, profiles, session, out: Vec::new() }
+        Self { me, rev: Rev::ZERO, chats, profiles, session, out: Vec::new() }
     }
 
     pub fn reinstall(&mut self) {
-        *self = Self::new(self.kind, self.me);
+        *self = Self::new(self.me);
     }
 
     /// Takes the state that a first start would have left, from rows without previews. That spares a run thousands of them.
     pub fn restore(&mut self, rows: &[ConversationRow], rev: Rev) {
         self.rev = rev;
         self.apply_rows(rows);
-        let on_screen = self.newest(ROWS_ON_SCREEN);
+        let on_screen = self.on_screen();
         for (id, chat) in &mut self.chats {
             self.profiles.insert(chat.peer, None);
-            if self.kind == ClientKind::V0_5 || chat.is_unread || on_screen.contains(id) {
+            if chat.is_unread || on_screen.contains(id) {
                 chat.previewed = Some((chat.read_seq, chat.known_seq));
             }
         }
@@ -98,20 +92,13 @@ impl App {
 
     pub fn welcomed(&mut self, rev: Rev) {
         self.session = SessionState { is_syncing: rev != self.rev, ..SessionState::default() };
-        match self.kind {
-            ClientKind::Current if self.rev == Rev::ZERO => {
-                (self.session.syncs_after_profiles, self.session.awaits_previews) = (true, true);
-                self.out.push(Command::Previews(PreviewQuery::newest(PREVIEWS_PER_QUERY as u32)));
-            }
-            _ if self.session.is_syncing => self.sync(),
-            _ => {}
+        if self.rev == Rev::ZERO {
+            (self.session.syncs_after_profiles, self.session.awaits_previews) = (true, true);
+            self.out.push(Command::Previews(PreviewQuery::newest(PREVIEWS_PER_QUERY as u32)));
+        } else if self.session.is_syncing {
+            self.sync();
         }
         self.out.push(Command::Blocks(ListBlocks { after: None, limit: Some(500) }));
-        if self.kind == ClientKind::V0_5 {
-            let known: Vec<UserId> = self.profiles.keys().copied().filter(|user| *user != self.me).collect();
-            known.into_iter().chain([self.me]).for_each(|user| self.want_profile(user));
-            self.watch(WATCHED_MAX);
-        }
         for id in Vec::from_iter(self.chats.iter().filter(|(_, it)| it.gap_after().is_some()).map(|(id, _)| *id)) {
             self.changed(id);
         }
@@ -119,8 +106,7 @@ impl App {
     }
 
     fn sync(&mut self) {
-        let previews = self.kind == ClientKind::V0_5;
-        self.out.push(Command::Sync(SyncQuery { rev: self.rev, limit: Some(SYNC_PAGE), previews }));
+        self.out.push(Command::Sync(SyncQuery { rev: self.rev, limit: Some(SYNC_PAGE), previews: false }));
     }
 
     pub fn reply(&mut self, reply: &Reply) {
@@ -130,15 +116,12 @@ impl App {
                 self.apply_rows(&page.conversations);
                 if page.has_more {
                     self.sync();
-                } else if self.kind == ClientKind::V0_5 {
-                    self.watch(WATCHED_MAX);
                 }
             }
             Reply::PreviewPage(page) => {
                 self.session.awaits_previews = false;
                 self.apply_rows(&page.conversations);
             }
-            Reply::Profiles(_) => self.session.awaits_profiles = false,
             Reply::ProfileChanges(changes) => {
                 self.session.awaits_profiles = false;
                 self.profiles.extend(changes.changed.iter().map(|it| (it.profile.user_id, Some(it.version))));
@@ -214,13 +197,11 @@ impl App {
 
     /// Fetches what the list lacks.
     fn update(&mut self) {
-        if self.kind == ClientKind::Current {
-            let on_screen = self.watch(ROWS_ON_SCREEN);
-            for id in &on_screen {
-                self.want_profile(self.chats[id].peer);
-            }
-            self.fetch_previews(&on_screen);
+        let on_screen = self.watch_screen();
+        for id in &on_screen {
+            self.want_profile(self.chats[id].peer);
         }
+        self.fetch_previews(&on_screen);
         self.fetch_profiles();
         let session = &mut self.session;
         if !session.awaits_previews && !session.awaits_profiles && mem::take(&mut session.syncs_after_profiles) {
@@ -228,17 +209,17 @@ impl App {
         }
     }
 
-    fn newest(&self, count: usize) -> Vec<ConversationId> {
+    fn on_screen(&self) -> Vec<ConversationId> {
         let mut all: Vec<_> = self.chats.iter().map(|(id, chat)| (Reverse(chat.last_at_ms), *id)).collect();
-        if all.len() > count {
-            all.select_nth_unstable(count);
+        if all.len() > ROWS_ON_SCREEN {
+            all.select_nth_unstable(ROWS_ON_SCREEN);
         }
-        all.into_iter().take(count).map(|(_, id)| id).collect()
+        all.into_iter().take(ROWS_ON_SCREEN).map(|(_, id)| id).collect()
     }
 
-    /// Watches the peers of so many of the newest chats, and returns those chats.
-    fn watch(&mut self, count: usize) -> Vec<ConversationId> {
-        let newest = self.newest(count);
+    /// Watches the peers of the chats on screen, and returns those chats.
+    fn watch_screen(&mut self) -> Vec<ConversationId> {
+        let newest = self.on_screen();
         let wanted: HashSet<UserId> = newest.iter().map(|id| self.chats[id].peer).collect();
         let query = |users: Vec<UserId>| (!users.is_empty()).then_some(PresenceQuery { user_ids: users });
         let watched = &self.session.watched;
@@ -261,11 +242,7 @@ impl App {
         }
         let user_ids: Vec<UserId> = wanted.drain(..wanted.len().min(PROFILES_PER_QUERY)).collect();
         let copies = user_ids.iter().map(|&user| ProfileVersion::new(user, *self.profiles.entry(user).or_default()));
-        let copies = copies.collect();
-        self.out.push(match self.kind {
-            ClientKind::V0_5 => Command::Profiles(ProfileQuery { user_ids }),
-            _ => Command::SyncProfiles(SyncProfiles::new(copies)),
-        });
+        self.out.push(Command::SyncProfiles(SyncProfiles::new(copies.collect())));
     }
 
     fn fetch_previews(&mut self, on_screen: &[ConversationId]) {
@@ -288,7 +265,7 @@ impl App {
 
     /// The chat that the user would open next: an unread one on screen, or else any there.
     pub fn next_chat(&self, random: usize) -> Option<UserId> {
-        let on_screen: Vec<&Chat> = self.newest(ROWS_ON_SCREEN).iter().map(|id| &self.chats[id]).collect();
+        let on_screen: Vec<&Chat> = self.on_screen().iter().map(|id| &self.chats[id]).collect();
         let any = on_screen.get(random % on_screen.len().max(1));
         on_screen.iter().find(|chat| chat.is_unread).or(any).map(|chat| chat.peer)
     }
@@ -303,11 +280,6 @@ impl App {
         self.session.open.insert(conversation_id);
         self.changed(conversation_id);
         self.out.push(Command::Streams(ConversationQuery { conversation_id }));
-        if self.kind == ClientKind::V0_5 {
-            // The open chat takes a second place among the watched.
-            self.watch(WATCHED_MAX - 1);
-            self.out.push(Command::SubscribePresence(PresenceQuery { user_ids: vec![peer] }));
-        }
     }
 
     pub fn send(&mut self, peer: UserId, temp_id: String, text: String) {

@@ -93,7 +93,7 @@ pub async fn serve(
     let tally = Rc::new(RefCell::new(Tally::new()));
     let users = match client {
         ClientKind::Xmpp => start_xmpp_apps(population, routers[0], &tally).await?,
-        _ => start_apps(population, client, routers, &tally).await?,
+        ClientKind::Current => start_apps(population, routers, &tally).await?,
     };
     let (bodies, random) = (Bodies::new(None), StdRng::seed_from_u64(population.group as u64));
     let mut director = Director { population, users, bodies, random, tally: tally.clone() };
@@ -115,14 +115,13 @@ pub async fn serve(
 
 async fn start_apps(
     population: Population,
-    client: ClientKind,
     routers: &[SocketAddr],
     tally: &Rc<RefCell<Tally>>,
 ) -> anyhow::Result<Vec<User>> {
     let signed_in = fill::sign_in(population, routers[population.group % routers.len()], population.users).await?;
     let start = async |(number, signed_in): (usize, &SignedIn)| {
         let (id, router) = (signed_in.user.user_id, routers[number % routers.len()]);
-        let mut phone = Phone::new(App::new(client, id), router, signed_in.token.clone(), tally.clone());
+        let mut phone = Phone::new(App::new(id), router, signed_in.token.clone(), tally.clone());
         phone.restore(Session::open(router, Format::Json, signed_in).await?).await?;
         Ok(User::start(id, |actions| phone.run(actions)))
     };

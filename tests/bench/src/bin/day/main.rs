@@ -128,7 +128,7 @@ async fn run(
             }
         }
         (Task::Pairs, _) => population(0).pairs().for_each(|(one, other)| println!("{one}\t{other}")),
-        (Task::Replay { token }, _) => replay::replay(client, routers[0], token).await?,
+        (Task::Replay { token }, _) => replay::replay(routers[0], token).await?,
         (Task::Delay { listen, postgres, delay_ms }, _) => {
             delay::serve(listen, postgres, Duration::from_millis(delay_ms))?
         }

@@ -15,7 +15,7 @@ use tokio::{
 };
 
 use crate::{
-    app::{App, ClientKind},
+    app::App,
     phone::{Action, Phone},
     tally::Tally,
 };
@@ -23,9 +23,9 @@ use crate::{
 /// An action has ended once nothing was sent or unanswered for this long.
 const QUIET: Duration = Duration::from_secs(1);
 
-pub async fn replay(client: ClientKind, router: SocketAddr, token: String) -> anyhow::Result<()> {
+pub async fn replay(router: SocketAddr, token: String) -> anyhow::Result<()> {
     let session = Session::open_as(router, Format::Json, &token, Receive::Usual).await?;
-    let (app, tally) = (App::new(client, session.user), Rc::new(RefCell::new(Tally::recording())));
+    let (app, tally) = (App::new(session.user), Rc::new(RefCell::new(Tally::recording())));
     session.close().await?;
     let (actions, queue) = mpsc::unbounded_channel();
     spawn_local(Phone::new(app, router, token, tally.clone()).run(queue));
