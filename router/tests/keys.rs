@@ -22,13 +22,13 @@ fn device(number: u128) -> Value {
     json!({ "user_id": user(number), "device_id": KeyDeviceId::from_u128(1).to_string() })
 }
 
-/// Counts the calls that `of` matches. The router makes one for each slot.
-fn slots<T>(calls: &[Call], of: impl Fn(&Call) -> Option<T>) -> usize {
+/// Counts the calls that `of` matches.
+fn count<T>(calls: &[Call], of: impl Fn(&Call) -> Option<T>) -> usize {
     calls.iter().filter_map(of).count()
 }
 
 #[tokio::test]
-async fn key_requests_are_batched_per_slot_and_report_unavailable_devices() {
+async fn key_requests_are_batched_and_report_unavailable_devices() {
     let cluster = Cluster::start(&["router.hold_ms=2000"]).await;
     let node = cluster.node(1).await;
     let devices: Vec<Value> = (0..USERS).map(device).collect();
@@ -54,12 +54,12 @@ async fn key_requests_are_batched_per_slot_and_report_unavailable_devices() {
     {
         let memory = node.memory();
         let read = |call: &Call| matches!(call, Call::ReadKeys(KeysRead::Devices { .. })).then_some(());
-        assert_eq!(slots(&memory.keys, read), of_slots.len(), "each slot once");
+        assert_eq!(count(&memory.keys, read), 1, "one read for the node that owns all slots");
         let write = |call: &Call| match call {
             Call::WriteKeys(write) => matches!(**write, KeysWrite::Send { .. }).then_some(()),
             _ => None,
         };
-        assert_eq!(slots(&memory.keys, write), of_slots.len());
+        assert_eq!(count(&memory.keys, write), of_slots.len(), "one write for each slot");
     }
 
     node.memory().keyless.push(user(3));

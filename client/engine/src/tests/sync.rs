@@ -26,6 +26,7 @@ fn catch_up_batches_history_by_slot_and_refetches_omitted_conversations_singly()
     rig.answer(id, Reply::SyncPage(page));
 
     // The conversation on screen is fetched first, in its own request.
+    rig.sent.retain(|(_, command)| !matches!(command, Command::Streams(_)));
     let (first, second) = (&rig.sent[0], &rig.sent[1]);
     assert!(matches!(&first.1, Command::History(query) if query.conversation_id == other), "{first:?}");
     let Command::HistoryBatch(batch) = &second.1 else { panic!("{second:?}") };
