@@ -27,7 +27,8 @@ async function open(folder, userId, token) {
   const [conversation, view] = [client.conversation(group), views.messagesView(client, group)];
   view.subscribe(() => {});
   views.showing(client, group);
-  const row = () => view.getSnapshot().items.findLast((it) => it.poll);
+  // Its author cannot vote until the poll is acknowledged, which may be after the other member has it.
+  const row = () => view.getSnapshot().items.findLast((it) => it.poll && it.event);
   return {
     ask: (question) => client.send(conversation, views.pollMessage({ question, options: ["Pizza", "Salad"] })),
     vote: (index) => views.vote(client, conversation, row(), index),
