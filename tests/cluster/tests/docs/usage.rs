@@ -24,6 +24,9 @@ const PASSED_ON: [(&str, &[&str]); 6] = [
     ("scripts/token", &["tertuliactl", "token"]),
 ];
 
+/// Pages whose running text also names the commands of older releases.
+const HISTORY: [&str; 3] = ["CHANGELOG.md", "docs/operate/upgrading.md", "docs/adr/"];
+
 /// What `--help` has printed, by program and subcommands.
 #[derive(Default)]
 struct Manuals(HashMap<Vec<String>, String>);
@@ -105,6 +108,9 @@ impl Manuals {
                 let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
                 faults.extend(self.check(&words).err().map(|what| page.fault(block.line + 1 + command.line, what)));
             }
+        }
+        if HISTORY.iter().any(|path| page.path.starts_with(path)) {
+            return faults;
         }
         for span in &page.spans {
             // A synopsis rather than shell: brackets mean "optional".

@@ -261,6 +261,12 @@ async fn the_console_reports_unreachable_processes_including_its_own_node() {
 #[tokio::test]
 async fn the_console_shows_processes_of_the_last_release_and_outlasts_one_that_hangs() {
     let cluster = Cluster::builder().routers(1).release(&Release::V0_6_0).start().await;
+    // That release reaches its level only after its start.
+    eventually("the release's level", async || {
+        let status: Value = serde_json::from_slice(&cluster.ctl(&["status", "--json"]).stdout).ok()?;
+        (status["level"] == 19).then_some(())
+    })
+    .await;
     cluster.upgrade(NODE);
     cluster.terminate(NODE).await;
     cluster.start(NODE);
