@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use tertulia_shard_map::{NewStore, SlotCount, StoreId, StoreLocation, Topology, TopologyCopy, Weight};
-use tertulia_wire::cluster::{Founding, join::StoreRecord};
+use tertulia_wire::cluster::Founding;
 
 use crate::{found::FirstSeed, location::LocationArgs, membership::confirm, stores::default_name};
 
@@ -18,7 +18,7 @@ pub async fn find_stores(
     others: &[(StoreId, String)],
     is_confirmed: bool,
 ) -> anyhow::Result<Founding> {
-    let record = inspect(seed, StoreId::new(1), &first.over(None)?.context("give --dsn")?).await?;
+    let record = seed.inspect(StoreId::new(1), Some(&first.over(None)?.context("give --dsn")?)).await?;
     let record =
         record.context("that database is empty: name a store of the former cluster, or run init without --adopt")?;
     let first_id = StoreId::new(record.store.try_into()?);
@@ -39,7 +39,7 @@ pub async fn find_stores(
     }
     loop {
         for (id, location) in next {
-            copies.extend(inspect(seed, id, &location).await?.and_then(|record| record.topology));
+            copies.extend(seed.inspect(id, Some(&location)).await?.and_then(|record| record.topology));
             locations.insert(id, location);
         }
         next = unnamed_stores(TopologyCopy::newest(&copies), &locations)?;
@@ -57,12 +57,6 @@ pub async fn find_stores(
             confirm("The node will connect to these addresses, and send the passwords.")?;
         }
     }
-}
-
-async fn inspect(seed: &FirstSeed, id: StoreId, location: &StoreLocation) -> anyhow::Result<Option<StoreRecord>> {
-    seed.inspect(id, Some(location))
-        .await?
-        .context("the node runs an earlier release, which cannot find the stores: upgrade it")
 }
 
 fn unnamed_stores(

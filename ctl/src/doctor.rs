@@ -22,9 +22,7 @@ use tertulia_runtime::{
     },
 };
 use tertulia_shard_map::{NodeId, RebalanceEnd, ShardMap};
-use tertulia_wire::cluster::{
-    Check, CheckScope, LEVEL, MONITOR, NodeStatus, PROBES, Severity, TOPOLOGY, call::Request,
-};
+use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, Severity, call::Request};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -32,7 +30,7 @@ use crate::{
     discover::{Passwords, complete},
     init::RETRY_INTERVAL,
     membership::with_nodes,
-    nodes::{Nodes, answering, operator, supporting},
+    nodes::{Nodes, answering, operator, reachable},
     output, processes,
 };
 
@@ -123,11 +121,11 @@ async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
         }
         sleep(RETRY_INTERVAL).await;
     };
-    let (asked, probers) = (supporting(&statuses, TOPOLOGY), supporting(&statuses, PROBES));
+    let asked = reachable(&statuses);
     let (of_nodes, of_others, of_paths) = tokio::join!(
         ask_each(nodes, &asked, CheckScope::Node),
         findings(nodes, &asked[..asked.len().min(1)], CheckScope::Processes),
-        findings(nodes, &probers[..probers.len().min(1)], CheckScope::Probe),
+        findings(nodes, &asked[..asked.len().min(1)], CheckScope::Probe),
     );
     // List the processes after the checks, so that their reports include a write that timed out during a check.
     let processes = processes::list(nodes, &statuses).await;
@@ -171,8 +169,7 @@ fn advise(status: &NodeStatus, map: &ShardMap) -> Vec<Check> {
         (voters, None) => Check::ok("nodes", format!("{}, of which {voters} vote", map.nodes().len())),
     }];
     let processes = status.levels.iter().flat_map(|levels| &levels.processes);
-    let versions =
-        Vec::from_iter(processes.map(|it| it.version.as_deref().unwrap_or("0.1")).collect::<BTreeSet<_>>()).join(", ");
+    let versions = Vec::from_iter(processes.map(|it| it.version.as_str()).collect::<BTreeSet<_>>()).join(", ");
     let text = format!("{versions}, at level {}", map.level());
     checks.push(match versions.contains(',') || map.level() < LEVEL {
         true => Check::warning("versions", text, "finish the upgrade, and remove cluster.level_max"),
@@ -186,8 +183,8 @@ fn advise(status: &NodeStatus, map: &ShardMap) -> Vec<Check> {
 
 /// Any node may come to run the routine checks, so all are asked.
 async fn test_alert(nodes: &Nodes) -> anyhow::Result<Examination> {
-    let asked = supporting(&nodes.statuses().await, MONITOR);
-    ensure!(!asked.is_empty(), "no node of this release answers");
+    let asked = nodes.reachable().await;
+    ensure!(!asked.is_empty(), "no node answers");
     let checks = findings(nodes, &asked, CheckScope::TestAlert).await;
     Ok(Examination { checks, has_checked: true, ..Examination::default() })
 }

@@ -43,18 +43,15 @@ impl FirstSeed {
         self.members.slots.is_some()
     }
 
-    /// Has the node inspect a database. The inner `None` means an empty database; the outer means a node of release
-    /// 0.3.0, which lacks this request.
+    /// Has the node inspect a database. `None` means that it is empty.
     pub async fn inspect(
         &self,
         store: StoreId,
         location: Option<&StoreLocation>,
-    ) -> anyhow::Result<Option<Option<StoreRecord>>> {
+    ) -> anyhow::Result<Option<StoreRecord>> {
         match self.ask(&Request::InspectStore { store, location: location.cloned() }).await? {
-            join::JoinReply::Store { problems, record } => {
-                doctor::refuse(problems).map(|()| Some(record.map(|it| *it)))
-            }
-            _ => Ok(None),
+            join::JoinReply::Store { problems, record } => doctor::refuse(problems).map(|()| record.map(|it| *it)),
+            other => bail!("{} did not inspect store {store}: {other:?}", self.address),
         }
     }
 
@@ -66,7 +63,7 @@ impl FirstSeed {
     /// Fails if another cluster still uses the stores. It runs before the node gets its id, which cannot be undone.
     async fn refuse_stores_in_use(&self, founding: &Founding) -> anyhow::Result<()> {
         for id in founding.stores.iter().map(|store| store.id) {
-            let Some(record) = self.inspect(id, founding.topology.locations.get(&id)).await?.flatten() else {
+            let Some(record) = self.inspect(id, founding.topology.locations.get(&id)).await? else {
                 continue;
             };
             let cluster = record.cluster;

@@ -119,10 +119,7 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
             Survey::Initialised(cluster) if asked => return Ok(Initialisation::Made(cluster)),
             Survey::Initialised(cluster) => return Ok(Initialisation::Existed(cluster)),
             Survey::Away(node, error) => format!("node-{node}: {error}"),
-            Survey::Empty { older: Some(node) } if adopts => {
-                bail!("node-{node} runs an earlier release, which cannot adopt stores: upgrade it first")
-            }
-            Survey::Empty { .. } => {
+            Survey::Empty => {
                 asked = true;
                 // Always ask the same node: two nodes asked at once could make two clusters.
                 let made = match adopts {
@@ -156,9 +153,7 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
 enum Survey {
     Initialised(ClusterId),
     /// Every node answers, and none has a cluster. A node of an old release may report no level.
-    Empty {
-        older: Option<NodeId>,
-    },
+    Empty,
     /// A node does not answer. It might belong to a cluster, so none may be created.
     Away(NodeId, CallError),
 }
@@ -170,13 +165,8 @@ async fn survey(nodes: &Nodes) -> Survey {
     if let Some(cluster) = known {
         return Survey::Initialised(cluster);
     }
-    // A node's own level is the first that it lists. Nodes of different releases would build different first maps.
-    let level = |status: &NodeStatus| status.levels.as_ref()?.processes.first().map(|own| own.level);
-    let newest = statuses.iter().filter_map(|(_, status)| level(status.as_ref().ok()?)).max();
-    let is_older = |status: &NodeStatus| level(status).is_none() || level(status) < newest;
-    let older = statuses.iter().find(|(_, status)| status.as_ref().is_ok_and(is_older)).map(|(id, _)| *id);
     match statuses.into_iter().find_map(|(id, status)| Some((id, status.err()?))) {
         Some((id, error)) => Survey::Away(id, error),
-        None => Survey::Empty { older },
+        None => Survey::Empty,
     }
 }

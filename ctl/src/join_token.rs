@@ -70,7 +70,7 @@ pub async fn run(config: &Config, command: &JoinTokenCommand) -> anyhow::Result<
             let end = Timestamp::now().checked_add(expires_in)?;
             let token =
                 JoinToken { role, secret: text.hash(), expires_at_ms: (!no_expiry).then_some(end.as_millisecond()) };
-            nodes.change_topology(TopologyChange::AddToken(token)).await?;
+            nodes.propose(TopologyChange::AddToken(token).into()).await?;
             let map = nodes.next_map().await?;
             let (id, _) = map.topology().token_with(token.secret).context("the token was revoked")?;
             eprintln!("token {id} for {role}s, {}", expiry(token.expires_at_ms));
@@ -78,14 +78,14 @@ pub async fn run(config: &Config, command: &JoinTokenCommand) -> anyhow::Result<
         }
         JoinTokenCommand::List(OutputArgs { json }) => list(&*nodes.newest_map().await?, json),
         JoinTokenCommand::Expire { id } => {
-            nodes.change_topology(TopologyChange::ExpireToken { id: JoinTokenId::new(id) }).await?;
+            nodes.propose(TopologyChange::ExpireToken { id: JoinTokenId::new(id) }.into()).await?;
             output::print(|out| writeln!(out, "token {id} admits no more processes"))
         }
         JoinTokenCommand::Revoke { id, yes } => {
             if !yes {
                 confirm(&format!("Every process that has joined with token {id} will stop."))?;
             }
-            nodes.change_topology(TopologyChange::RevokeToken { id: JoinTokenId::new(id) }).await?;
+            nodes.propose(TopologyChange::RevokeToken { id: JoinTokenId::new(id) }.into()).await?;
             output::print(|out| writeln!(out, "token {id} is revoked"))
         }
     })

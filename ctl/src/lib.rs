@@ -11,7 +11,6 @@ mod api_key;
 mod audit;
 mod backup;
 mod bundle;
-mod convert;
 mod copies;
 mod discover;
 mod doctor;
@@ -258,7 +257,6 @@ pub fn main() -> ExitCode {
 impl ClusterCommand {
     /// `None` for a command that works without a running cluster, or asks for the map by itself.
     const fn needs_map(&self) -> Option<Passwords> {
-        use self::stores::StoreCommand::{Convert, Set};
         match self {
             Self::Init(_)
             | Self::Restore(_)
@@ -273,7 +271,7 @@ impl ClusterCommand {
             | Self::RestorePoint(_)
             | Self::Backup(_)
             | Self::RecordBackup
-            | Self::Store(Convert(_) | Set(_)) => Some(Passwords::Needed),
+            | Self::Store(stores::StoreCommand::Set(_)) => Some(Passwords::Needed),
             _ => Some(Passwords::Unneeded),
         }
     }

@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{Change, NewNode, NodeId, NodeState, ShardMap, StoreId, TopologyChange, Weight, plan};
-use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
+use tertulia_wire::cluster::MembershipChange;
 use tokio::time::{Instant, sleep};
 
 use crate::{nodes::Nodes, output, preflight, progress::Progress};
@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Parses text such as `node-2` or `2`.
 pub fn parse_node(text: &str) -> Result<NodeId, String> {
-    let number = text.strip_prefix("node-").unwrap_or(text);
+    let number = text.trim_prefix("node-");
     number.parse().map(NodeId::new).map_err(|_| "expected a node, such as node-2 or 2".to_owned())
 }
 
@@ -157,13 +157,8 @@ pub async fn remove(config: &Config, args: &RemoveArgs) -> anyhow::Result<()> {
         if !args.yes {
             confirm(&format!("node-{id} will be removed permanently, and its id cannot be reused."))?;
         }
-        if map.level() >= TOPOLOGY || args.drain {
-            nodes.change_topology(TopologyChange::RetireNode { node: id }).await?;
-            return until_removed(nodes, &args.watching, id, map.topology().joined.contains_key(&id)).await;
-        }
-        nodes.change_membership(MembershipChange::Remove { node: id }).await?;
-        nodes.propose(Change::RemoveNode { node: id }).await?;
-        output::print(|out| writeln!(out, "node-{id} is removed: stop it, and delete it from the configuration"))
+        nodes.propose(TopologyChange::RetireNode { node: id }.into()).await?;
+        until_removed(nodes, &args.watching, id, map.topology().joined.contains_key(&id)).await
     })
     .await
 }

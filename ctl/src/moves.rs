@@ -85,7 +85,7 @@ fn next_move(map: &ShardMap, wanted: &BTreeSet<Slot>, target: StoreId, slots_max
 
 /// Starts the moves that `next` returns, until it returns none or a move is aborted, and waits for all to end. A
 /// stalled move is started again with fewer slots.
-pub async fn carry_out(
+async fn carry_out(
     nodes: &Nodes,
     pace: &Pace,
     output: &OutputArgs,
@@ -130,7 +130,7 @@ pub async fn check_stores(
     map: &ShardMap,
     pairs: impl IntoIterator<Item = (StoreId, StoreId)>,
 ) -> anyhow::Result<()> {
-    let (checkers, mut checks) = (nodes.checkers().await, Vec::new());
+    let (checkers, mut checks) = (nodes.reachable().await, Vec::new());
     for (source, target) in pairs {
         checks.extend(nodes_without_store(nodes, map, target).await);
         checks.extend(

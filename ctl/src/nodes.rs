@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context as _, bail};
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
-pub use tertulia_runtime::diagnosis::{Statuses, answering, names, supporting};
+pub use tertulia_runtime::diagnosis::{Statuses, answering, names, reachable};
 use tertulia_runtime::{
     PeerName,
     config::Config,
@@ -14,7 +14,7 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
 use tertulia_wire::cluster::{
-    Call, CallReply, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal, TOPOLOGY,
+    Call, CallReply, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal,
     call::{self, Request},
 };
 use tokio::time::{Instant, sleep, timeout};
@@ -106,7 +106,7 @@ impl Nodes {
         self.ask_all(call::Status).await
     }
 
-    /// Each node's load, in id order. Nodes of an earlier release do not report it.
+    /// Each node's load, in id order.
     pub async fn loads(&self) -> Vec<(NodeId, NodeLoad)> {
         self.ask_all(call::Load).await.into_iter().filter_map(|(id, load)| Some((id, load.ok()?))).collect()
     }
@@ -154,9 +154,9 @@ impl Nodes {
         newest
     }
 
-    /// The nodes that answer, and whose release runs checks.
-    pub async fn checkers(&self) -> Vec<NodeId> {
-        supporting(&self.statuses().await, TOPOLOGY)
+    /// The nodes that answer.
+    pub async fn reachable(&self) -> Vec<NodeId> {
+        reachable(&self.statuses().await)
     }
 
     pub async fn check(&self, node: NodeId, request: impl Request<Reply = Vec<Check>>) -> anyhow::Result<Vec<Check>> {
@@ -188,17 +188,6 @@ impl Nodes {
             Err(error) => Err(error.into()),
             Ok(_) => Ok(()),
         }
-    }
-
-    /// Proposes a change of the topology, after checking that the cluster's level supports it.
-    pub async fn change_topology(&self, change: TopologyChange) -> anyhow::Result<()> {
-        self.map_with_topology().await?;
-        self.propose(change.into()).await
-    }
-
-    pub async fn map_with_topology(&self) -> anyhow::Result<Box<ShardMap>> {
-        let map = self.newest_map().await?;
-        if map.level() < TOPOLOGY { Err(ChangeRefused::LevelTooLow(TOPOLOGY).into()) } else { Ok(map) }
     }
 
     /// Has the leader change Raft's membership.

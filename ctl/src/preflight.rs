@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use tertulia_runtime::diagnosis::{issuers, needs_issuer};
 use tertulia_shard_map::{NodeId, NodeState, ShardMap};
-use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, TOPOLOGY};
+use tertulia_wire::cluster::{Check, CheckScope, NodeStatus};
 
 use crate::{
     doctor,
-    nodes::{Nodes, Statuses, answering, names, supporting},
+    nodes::{Nodes, Statuses, answering, names, reachable},
 };
 
 /// Fails unless each of the node's slots can get another owner.
@@ -32,7 +32,7 @@ pub async fn before_remove(nodes: &Nodes, map: &ShardMap, node: NodeId) -> anyho
         ));
     }
     if needs_issuer(map) {
-        let issuers = issuers(&doctor::ask_each(nodes, &supporting(&statuses, TOPOLOGY), CheckScope::Node).await);
+        let issuers = issuers(&doctor::ask_each(nodes, &reachable(&statuses), CheckScope::Node).await);
         if issuers == BTreeSet::from([node]) {
             let text = format!("only node-{node} has it, so no certificate could be renewed");
             checks.push(Check::problem(

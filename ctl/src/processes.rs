@@ -7,15 +7,15 @@ use std::{
 
 use futures_util::future::join_all;
 use tertulia_runtime::diagnosis::{Process, list_processes};
-use tertulia_wire::cluster::{PROBES, call::processes::Describe};
+use tertulia_wire::cluster::call::processes::Describe;
 
-use crate::nodes::{Nodes, Statuses, supporting};
+use crate::nodes::{Nodes, Statuses, reachable};
 
 /// Longer than a node waits for the other processes.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn list(nodes: &Nodes, statuses: &Statuses) -> Vec<Process> {
-    let asked = supporting(statuses, PROBES);
+    let asked = reachable(statuses);
     let describe = |(index, node)| nodes.ask(node, Describe { with_others: index == 0 }, DESCRIBE_TIMEOUT);
     let entries = join_all(asked.into_iter().enumerate().map(describe)).await.into_iter().flatten().flatten();
     list_processes(statuses, entries)
@@ -35,8 +35,7 @@ pub fn write_table(out: &mut dyn Write, processes: &[Process]) -> io::Result<()>
             it.metrics_address.clone(),
         ];
         let [uptime, sessions, address, metrics] = known.each_ref().map(|text| text.as_deref().unwrap_or("-"));
-        let version = it.version.as_deref().unwrap_or("before 0.2");
-        row([&it.process, version, &it.level.to_string(), uptime, sessions, address, metrics])?;
+        row([&it.process, &it.version, &it.level.to_string(), uptime, sessions, address, metrics])?;
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ConversationId, DeviceId, Seq, ShardMap, UserId};
 use tertulia_wire::{
     DeviceJob,
-    cluster::{DeviceRecord, MOBILE, PushAttempt, PushExplanation, PushSubject, call},
+    cluster::{DeviceRecord, PushAttempt, PushExplanation, PushSubject, call},
     encode_job,
 };
 use tokio::time::{Instant, sleep};
@@ -57,7 +57,6 @@ pub async fn run(config: &Config, command: &PushCommand) -> anyhow::Result<ExitC
     let nodes = Nodes::connect(config)?;
     let done = async {
         let mut map = nodes.newest_map().await?;
-        ensure!(map.level() >= MOBILE, "this needs level {MOBILE}, but the cluster is at level {}", map.level());
         let (PushCommand::Test(args) | PushCommand::Attempts(args)) = command;
         let found = explain(&nodes, &mut map, args.user).await?;
         if matches!(command, PushCommand::Attempts(_)) {

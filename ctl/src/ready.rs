@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use tertulia_runtime::{config::Config, diagnosis::unserved_slots, health::Probe};
-use tertulia_wire::cluster::{LEVEL, NodeStatus};
+use tertulia_wire::cluster::NodeStatus;
 use tokio::time::{sleep, timeout};
 
 use crate::{
@@ -14,7 +14,7 @@ use crate::{
     progress::Progress,
 };
 
-/// Initialises the cluster if it is new. Returns once it serves all slots with all features, and its routers are ready.
+/// Initialises the cluster if it is new. Returns once it serves all slots, and its routers are ready.
 pub async fn initialise_and_wait(config: &Config, limit: Duration) -> anyhow::Result<()> {
     init::create(config, &init::founding(config), limit).await?;
     timeout(limit, slots_are_served(config)).await.context("the node did not take over its slots")??;
@@ -40,12 +40,7 @@ pub async fn until_all_slots_are_served(config: &Config, limit: Duration) -> any
 }
 
 async fn slots_are_served(config: &Config) -> anyhow::Result<()> {
-    let level = config.cluster.level_max.map_or(LEVEL, |max| max.min(LEVEL));
-    let serves = |node: &NodeStatus| {
-        node.slots_owned > 0
-            && node.slots_serving == node.slots_owned
-            && node.levels.as_ref().is_some_and(|levels| levels.level >= level)
-    };
+    let serves = |node: &NodeStatus| node.slots_owned > 0 && node.slots_serving == node.slots_owned;
     with_nodes(config, async |nodes| {
         while !nodes.statuses().await.iter().all(|(_, status)| status.as_ref().is_ok_and(serves)) {
             sleep(RETRY_INTERVAL).await;

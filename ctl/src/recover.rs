@@ -7,14 +7,14 @@ use clap::Args;
 use futures_util::future::join_all;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{NodeId, ShardMap};
-use tertulia_wire::cluster::{Check, NodeStatus, PROBES, RecoveredState, TOPOLOGY, call::processes::PlanRecovery};
+use tertulia_wire::cluster::{Check, NodeStatus, RecoveredState, call::processes::PlanRecovery};
 use tokio::time::{Instant, sleep};
 
 use crate::{
     doctor,
     init::RETRY_INTERVAL,
     membership::{confirm, parse_node, with_nodes},
-    nodes::{Nodes, Statuses, answering, names, supporting},
+    nodes::{Nodes, Statuses, answering, names},
     output,
     ready::until_all_slots_are_served,
 };
@@ -62,7 +62,7 @@ pub async fn run(config: &Config, args: &RecoverArgs) -> anyhow::Result<()> {
 fn obstacles(map: &ShardMap, statuses: &Statuses, lost: &BTreeSet<NodeId>) -> Vec<Check> {
     let mut checks = Vec::new();
     let mut problem = |text: String, fix: &str| checks.push(Check::problem("recovery", text, fix));
-    let (answers, able) = (BTreeSet::from_iter(answering(statuses).map(|it| it.node)), supporting(statuses, PROBES));
+    let answers = BTreeSet::from_iter(answering(statuses).map(|it| it.node));
     for node in lost.iter().filter(|node| map.node(**node).is_none() && !map.was_node_removed(**node)) {
         problem(format!("the cluster has no node-{node}"), "correct --lost");
     }
@@ -70,9 +70,6 @@ fn obstacles(map: &ShardMap, statuses: &Statuses, lost: &BTreeSet<NodeId>) -> Ve
         match (lost.contains(&node), answers.contains(&node)) {
             (true, true) => problem(format!("node-{node} answers"), "leave it out of --lost"),
             (false, false) => problem(format!("node-{node} does not answer"), "start it, or add it to --lost"),
-            (false, true) if !able.contains(&node) => {
-                problem(format!("node-{node} runs an earlier release"), "upgrade it")
-            }
             _ => {}
         }
     }
@@ -83,11 +80,6 @@ fn obstacles(map: &ShardMap, statuses: &Statuses, lost: &BTreeSet<NodeId>) -> Ve
             "a majority of the voters answers".to_owned(),
             "remove a lost node with tertuliactl remove NODE --drain",
         );
-    }
-    if map.level() < TOPOLOGY {
-        let text =
-            format!("the cluster is at level {}, at which a lost node that returns would not be refused", map.level());
-        problem(text, "stop all processes, start the nodes with empty folders, and run tertuliactl init --adopt");
     }
     checks
 }

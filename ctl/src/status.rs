@@ -10,13 +10,13 @@ use tertulia_runtime::{
     config::Config,
     diagnosis::{self, Process},
 };
-use tertulia_shard_map::{ClusterId, Level, NodeId, StoreId};
-use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, PROBES, Severity, TOPOLOGY};
+use tertulia_shard_map::{ClusterId, Level, NodeId, ShardMap, StoreId};
+use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, OLDEST, Severity};
 
 use crate::{
     OutputArgs,
     copies::{CopyShortfall, short},
-    nodes::{Nodes, answering, supporting},
+    nodes::{Nodes, Statuses, answering, reachable},
     output, processes,
 };
 
@@ -66,11 +66,11 @@ struct State {
 pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
     let nodes = Nodes::connect(config)?;
     let (map, mut statuses) = tokio::join!(nodes.newest_map(), nodes.statuses());
-    let check = async |level, scope| match supporting(&statuses, level).first() {
+    let check = async |scope| match reachable(&statuses).first() {
         Some(node) => nodes.check(*node, scope).await.unwrap_or_default(),
         None => Vec::new(),
     };
-    let (mut redis, paths) = tokio::join!(check(TOPOLOGY, CheckScope::Redis), check(PROBES, CheckScope::Serving),);
+    let (mut redis, paths) = tokio::join!(check(CheckScope::Redis), check(CheckScope::Serving));
     // List the processes after the checks, so that their reports include a write that timed out during a check.
     let processes = processes::list(&nodes, &statuses).await;
     redis.truncate(1);
@@ -82,12 +82,13 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
 
     let stores_short = short(config, &statuses);
     let cluster = statuses.iter().find_map(|(_, status)| status.as_ref().ok()?.cluster);
-    let findings = [paths, diagnosis::troubles(&processes)].concat();
+    let level = answering(&statuses).filter_map(|it| Some(it.levels.as_ref()?.level)).max().unwrap_or_default();
+    let mut findings = [paths, diagnosis::troubles(&processes)].concat();
+    findings.extend(map.as_deref().ok().and_then(|map| held_below_oldest(map, &statuses, &processes)));
     let healthy = stores_short.is_empty()
         && statuses.iter().all(|(_, status)| status.as_ref().is_ok_and(is_healthy))
         && !findings.iter().any(diagnosis::is_problem);
     let findings = Check::tidy([findings, diagnosis::differences(&processes)].concat());
-    let level = answering(&statuses).filter_map(|it| Some(it.levels.as_ref()?.level)).max().unwrap_or_default();
     let lines = statuses.into_iter().map(|(node, status)| match status {
         Ok(status) => Line { node, error: None, state: Some(state(&status)) },
         Err(error) => Line { node, error: Some(error.to_string()), state: None },
@@ -110,6 +111,21 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
         output::print(|out| write_text(out, &report))?;
     }
     Ok(if healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Names what keeps the cluster below the lowest level at which this release serves.
+fn held_below_oldest(map: &ShardMap, statuses: &Statuses, processes: &[Process]) -> Option<Check> {
+    if map.level() >= OLDEST {
+        return None;
+    }
+    let answers = reachable(statuses);
+    let silent =
+        map.nodes().filter(|(node, _)| !answers.contains(node)).map(|(node, _)| format!("node-{node} does not answer"));
+    let older = processes.iter().filter(|it| it.level < LEVEL).map(|it| format!("{} runs {}", it.process, it.version));
+    let level = format!("the cluster is at level {}, and this release serves from level {OLDEST}", map.level());
+    let text = Vec::from_iter([level].into_iter().chain(silent).chain(older)).join("; ");
+    let fix = "stop every process, then start all of them with this release. Remove a lost node with tertuliactl remove NODE --drain";
+    Some(Check::problem("level", text, fix))
 }
 
 /// Turns the problems that the text output shows separately into findings, so that the JSON has one whenever `healthy`

@@ -10,16 +10,16 @@ use tertulia_runtime::config::{Config, StoreConfig};
 use tertulia_shard_map::{
     Change, NewStore, NodeId, ShardMap, StoreId, StoreLocation, StoreState, TopologyChange, Weight,
 };
-use tertulia_wire::cluster::{Check, CheckScope, PROBES, call};
+use tertulia_wire::cluster::{Check, CheckScope, call};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::config::TargetSessionAttrs;
 
 use crate::{
-    OutputArgs, convert, doctor,
+    OutputArgs, doctor,
     location::LocationArgs,
     membership::{confirm, parse_weight, with_nodes},
     moves::{Pace, nodes_without_store, rebalance_with},
-    nodes::{Nodes, supporting},
+    nodes::Nodes,
     output,
 };
 
@@ -44,8 +44,6 @@ pub enum StoreCommand {
     Weight(WeightArgs),
     /// Remove an empty store permanently
     Remove(RemoveArgs),
-    /// Give a store of an earlier release the faster layout of new ones; its reads and writes wait meanwhile
-    Convert(ConfirmedArgs),
 }
 
 #[derive(Debug, Args)]
@@ -133,10 +131,6 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<Exit
             nodes.propose(Change::SetStoreWeight { store: id, weight: args.weight }).await?;
             done("see tertuliactl plan; tertuliactl rebalance moves the slots")
         }
-        StoreCommand::Convert(args) => {
-            let ask = |what: &str| if args.yes { Ok(()) } else { confirm(what) };
-            done(&convert::run(config, &*nodes.newest_map().await?, StoreId::new(args.store), ask).await?)
-        }
         StoreCommand::Remove(args) => remove(nodes, args).await,
     })
     .await
@@ -162,7 +156,7 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
         }
         doctor::refuse(checks)?;
         let store = NewStore { id, name, weight: args.weight.unwrap_or_default() };
-        nodes.change_topology(TopologyChange::AddStore { store, location }).await?;
+        nodes.propose(TopologyChange::AddStore { store, location }.into()).await?;
         // Every node has just reached the store, so a failure here most likely means a slow machine.
         let opened = until_open(nodes, id, REACHED_WITHIN).await;
         opened.with_context(|| format!("store {id} is added, but not in use yet; repeat this command"))?;
@@ -212,15 +206,14 @@ async fn until_open(nodes: &Nodes, id: StoreId, limit: Duration) -> anyhow::Resu
 
 /// Checks that every reachable node can use the store at this location.
 async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<Vec<Check>> {
-    nodes.map_with_topology().await?;
-    let asked: Vec<NodeId> = nodes.checkers().await;
+    let asked: Vec<NodeId> = nodes.reachable().await;
     Ok(doctor::findings(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await)
 }
 
 /// Checks that a store of the nodes' configuration can serve. It uses the check for moves, the only one that accepts a
 /// store that is not in the map, and drops the findings about moves.
 async fn check_configured(nodes: &Nodes, store: StoreId) -> Vec<Check> {
-    let asked = supporting(&nodes.statuses().await, PROBES);
+    let asked = nodes.reachable().await;
     let mut checks = doctor::findings(nodes, &asked, CheckScope::MoveFrom(store)).await;
     checks.retain(|check| !is_about_moves(check));
     checks
@@ -228,7 +221,7 @@ async fn check_configured(nodes: &Nodes, store: StoreId) -> Vec<Check> {
 
 /// Checks that the existing stores can be the sources of moves.
 async fn check_sources(nodes: &Nodes, map: &ShardMap) -> Vec<Check> {
-    let asked = supporting(&nodes.statuses().await, PROBES);
+    let asked = nodes.reachable().await;
     let sources = map.stores().map(|(id, _)| id).filter(|id| map.held_by(*id).next().is_some());
     let check = |source| doctor::findings(nodes, &asked[..asked.len().min(1)], CheckScope::MoveFrom(source));
     join_all(sources.map(check)).await.concat()
@@ -251,7 +244,7 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
              To go back to a restored copy, stop every process, and run init --adopt with new nodes"
         );
     }
-    nodes.change_topology(TopologyChange::SetStoreLocation { store: id, location }).await?;
+    nodes.propose(TopologyChange::SetStoreLocation { store: id, location }.into()).await?;
     done(&format!("the nodes now reach store {id} with these settings"))
 }
 

@@ -1,8 +1,8 @@
--- === The backfill for level 19 ===
--- Once for each slot that has older rows, its owner builds the log's index of targets, counts the messages that have many responses, and moves
--- bans to their table. Reads and commits are right before that, and only slower.
+-- === The backfill of counts ===
+-- Once for each slot with rows from before schema V33, its owner builds the log's index of targets, and counts the messages that have many
+-- responses. Reads and commits are right before that, and only slower.
 
--- What the backfill has to do in a slot: messages to count, and with no seq, conversations whose bans are in arrays.
+-- The messages of a slot that the backfill has to count.
 CREATE OR REPLACE FUNCTION backfill_items(p_slot integer) RETURNS TABLE (conversation uuid, seq bigint) LANGUAGE plpgsql AS $$
 BEGIN
     RETURN QUERY EXECUTE format($q$
@@ -11,7 +11,6 @@ BEGIN
             UNION SELECT conversation_id, target_seq FROM event_s%1$s WHERE target_seq IS NOT NULL AND target_role(kind, body) = 1
                 GROUP BY 1, 2 HAVING count(*) > few_responses()) popular
         JOIN event_s%1$s e ON (e.conversation_id, e.seq) = (popular.conversation_id, popular.message_seq) AND e.kind = @message AND e.reply_count IS NULL
-        UNION ALL SELECT id, NULL FROM conversation WHERE slot = %1$s AND banned IS NOT NULL
     $q$, p_slot);
 END $$;
 
@@ -26,10 +25,6 @@ BEGIN
         RETURN;
     END IF;
     PERFORM pg_advisory_xact_lock(content_lock(), p_slot);
-    IF p_seq IS NULL THEN
-        PERFORM move_bans_to_table(p_slot, p_conversation);
-    ELSE
-        PERFORM count_responses(p_slot, p_conversation, p_seq);
-    END IF;
-    PERFORM note_emptied(p_slot, p_conversation, ARRAY[coalesce(p_seq, 0)]);
+    PERFORM count_responses(p_slot, p_conversation, p_seq);
+    PERFORM note_emptied(p_slot, p_conversation, ARRAY[p_seq]);
 END $$;

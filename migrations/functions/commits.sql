@@ -231,16 +231,3 @@ BEGIN
             ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET attempts = (excluded.attempts || n.attempts)[1:p_attempts_kept];
     END IF;
 END $$;
-
--- For nodes of the release before.
-CREATE OR REPLACE FUNCTION commit_notices(
-    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
-    d_slot integer[], d_user uuid[], d_id uuid[], d_platform smallint[], d_state smallint[], d_token text[],
-    d_app_version text[], d_at bigint[],
-    n_slot integer[], n_user uuid[], n_conversation uuid[], n_handled bigint[], n_muted bigint[],
-    n_quiet_from smallint[], n_quiet_to smallint[], n_utc_offset smallint[],
-    d_sign_in bytea[]
-) RETURNS void LANGUAGE sql AS $$
-    SELECT commit_notifications($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23,
-                                NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0)
-$$;

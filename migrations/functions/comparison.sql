@@ -61,16 +61,13 @@ CREATE OR REPLACE FUNCTION is_recent(p_xmin xid, p_age integer) RETURNS boolean 
 $$;
 
 -- The units that may have changed since. Events by id; what an edit, a deletion or a reaction did to earlier ones, by their
--- target; bans, by the events that change them; what was changed without an event, by emptied_block. Everything else is in changed_unit. A store without shared tables
--- scans for it, by the transaction that wrote each row.
+-- target; bans, by the events that change them; what was changed without an event, by emptied_block. Everything else is in changed_unit.
 CREATE OR REPLACE FUNCTION changed_units(p_slots integer[], p_events uuid[], p_xids bigint[])
 RETURNS TABLE (parent text, slot integer, key uuid, block bigint) LANGUAGE plpgsql AS $$
 DECLARE
     x record;
 BEGIN
-    FOR x IN SELECT p.*, EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = p.slot AND f.publications <> '{}') AS is_recorded
-             FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid)
-    LOOP
+    FOR x IN SELECT * FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid) LOOP
         RETURN QUERY EXECUTE format($q$
             WITH new AS MATERIALIZED (SELECT conversation_id, seq, kind, target_seq FROM event_s%1$s WHERE id > $1)
             SELECT DISTINCT 'event', %1$s, conversation_id, seq / 256 FROM new
@@ -86,11 +83,7 @@ BEGIN
             UNION SELECT p, %1$s, conversation_id, block FROM emptied_block b, unnest(ARRAY['event', 'reaction']) AS p
                 WHERE b.slot = %1$s AND is_recent(b.xmin, $2)
             UNION SELECT parent, slot, key, 0 FROM changed_unit WHERE slot = %1$s AND xid >= $3
-        $q$, x.slot) || (
-            SELECT coalesce(string_agg(
-                format(' UNION SELECT %1$L, %2$s, %3$s, 0 FROM %1$I WHERE slot = %2$s AND is_recent(xmin, $2)', p, x.slot, unit_key(p)), ''), '')
-            FROM unnest(slot_parents()) AS p WHERE unit_seq(p) IS NULL AND NOT x.is_recorded)
-        USING x.event, age((x.xid % 4294967296)::text::xid), x.xid;
+        $q$, x.slot) USING x.event, age((x.xid % 4294967296)::text::xid), x.xid;
     END LOOP;
 END $$;
 

@@ -49,25 +49,24 @@ END $$;
 CREATE OR REPLACE FUNCTION changes_at_once() RETURNS integer LANGUAGE sql IMMUTABLE AS 'SELECT 250';
 
 -- Empties up to p_limit edits and reactions of messages that have lost their content, and returns their seqs. A message that has more gets
--- a row of kind @being_emptied in `expiry`: readers then hide the rest, until expire_slot has emptied it. Below level 19 there is no limit.
+-- a row of kind @being_emptied in `expiry`: readers then hide the rest, until expire_slot has emptied it.
 CREATE OR REPLACE FUNCTION empty_changes(p_slot integer, p_conversation uuid, p_messages bigint[], p_now bigint, p_limit integer)
 RETURNS bigint[] LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 DECLARE
-    most    constant integer := CASE WHEN keeps_counts() THEN p_limit END;
     emptied bigint[];
     deleted bigint;
 BEGIN
     emptied := ARRAY(
         SELECT change.seq FROM unnest(ARRAY[2, 4]) AS role, unnest(p_messages) AS message, LATERAL (
             SELECT x.seq FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = message
-                AND target_role(x.kind, x.body) = role ORDER BY x.seq + 0 DESC LIMIT most) change LIMIT most);
+                AND target_role(x.kind, x.body) = role ORDER BY x.seq + 0 DESC LIMIT p_limit) change LIMIT p_limit);
     IF cardinality(emptied) > 0 THEN
         UPDATE event e SET body = '' WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (emptied);
     END IF;
     DELETE FROM reaction r WHERE r.slot = p_slot AND r.ctid = ANY (ARRAY(
-        SELECT x.ctid FROM reaction x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.message_seq = ANY (p_messages) LIMIT most));
+        SELECT x.ctid FROM reaction x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.message_seq = ANY (p_messages) LIMIT p_limit));
     GET DIAGNOSTICS deleted = ROW_COUNT;
-    IF most IN (cardinality(emptied), deleted) THEN
+    IF p_limit IN (cardinality(emptied), deleted) THEN
         INSERT INTO expiry (slot, conversation_id, kind, seq, due_at_ms) SELECT p_slot, p_conversation, @being_emptied, message, p_now
             FROM unnest(p_messages) AS message
             WHERE EXISTS (SELECT 1 FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = message

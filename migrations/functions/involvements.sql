@@ -28,8 +28,6 @@ DECLARE
 BEGIN
     IF EXISTS (SELECT 1 FROM involvement_cursor k WHERE k.slot = p_slot AND k.next_id IS NULL) THEN
         RETURN true;
-    ELSIF (SELECT i.level >= 10 FROM store_identity i) IS NOT true THEN
-        RETURN false;
     END IF;
     INSERT INTO involvement_cursor AS k VALUES (p_slot, '00000000-0000-0000-0000-000000000000')
         ON CONFLICT (slot) DO UPDATE SET next_id = k.next_id RETURNING k.next_id INTO first_id;
@@ -49,7 +47,7 @@ BEGIN
     INSERT INTO involvement SELECT p_slot, s.id, s.conversation FROM sender s WHERE s.id IS NOT NULL
         UNION SELECT p_slot, m.user_id, m.conversation_id FROM @readers_ever m WHERE m.slot = p_slot AND m.conversation_id = ANY (ids)
         UNION SELECT p_slot, b.user_id, b.conversation_id FROM ban b WHERE b.slot = p_slot AND b.conversation_id = ANY (ids)
-        UNION SELECT p_slot, unnest(array_remove(c.banned || belongs_to(c.settings), NULL)), c.id
+        UNION SELECT p_slot, unnest(array_remove(ARRAY[belongs_to(c.settings)], NULL)), c.id
             FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)
         ON CONFLICT DO NOTHING;
     INSERT INTO typed_conversation SELECT p_slot, type_keys(c.settings), c.id FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)

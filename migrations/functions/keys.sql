@@ -163,18 +163,6 @@ BEGIN
     END LOOP;
 END $$;
 
--- For nodes up to 0.5.0.
-CREATE OR REPLACE FUNCTION put_key_devices(
-    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
-    d_slot integer[], d_user uuid[], d_id uuid[], d_name text[], d_identity text[], d_signing text[], d_signature text[],
-    f_id text[], f_key text[], f_signature text[],
-    k_device bigint[], k_id text[], k_key text[], k_signature text[],
-    p_devices_max bigint, p_devices_ever_max bigint, p_keys_max bigint
-) RETURNS TABLE (outcome smallint, unclaimed integer) LANGUAGE sql AS $$
-    SELECT * FROM publish_key_devices($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
-                                      $21, $22, $23, '{}')
-$$;
-
 -- Devices that have no keys any more, get no messages, and do not come back. A recovery device goes only with its backup's header.
 CREATE OR REPLACE FUNCTION remove_key_devices(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
@@ -387,14 +375,6 @@ BEGIN
         RETURN NEXT;
     END LOOP;
 END $$;
-
--- For nodes of 0.5.0.
-CREATE OR REPLACE FUNCTION update_key_backups(
-    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
-    r_slot integer[], r_user uuid[], r_if_header text[], r_header text[], e_request bigint[], e_id text[], e_body text[], p_entries_max bigint
-) RETURNS TABLE (outcome smallint) LANGUAGE sql AS $$
-    SELECT * FROM change_key_backups($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, '{}')
-$$;
 
 -- Empties headers of backups with their recovery devices, and p_step of the entries after one. The last of these; NULL where there are no more.
 CREATE OR REPLACE FUNCTION empty_key_backups(

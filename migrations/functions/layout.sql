@@ -1,12 +1,15 @@
--- === The two layouts ===
--- See docs/adr/0051-only-the-log-is-partitioned.md. Migrations create partitioned tables, and share_tables replaces all but the log.
---
--- No function that reads these tables may be STABLE: after waiting for a conversion, its old snapshot would find them empty.
+-- === The layout of a store ===
+-- See docs/adr/0051-only-the-log-is-partitioned.md. The first migrations create partitioned tables, and share_tables replaces all but the log.
 
--- Converts the store, and returns false if it was converted before. Reads and writes wait until the transaction ends.
+-- Nodes of the previous release call this.
+CREATE OR REPLACE FUNCTION tables_are_shared() RETURNS boolean LANGUAGE sql STABLE AS $$
+    SELECT c.relkind = 'r' FROM pg_class c WHERE c.relname = 'inbox' AND pg_table_is_visible(c.oid)
+$$;
+
+-- Converts the store, and returns false if it was converted before. No node serves from it yet, and no move has its tables.
 CREATE OR REPLACE FUNCTION share_tables() RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
-    tables     text[] := array_remove(partitioned_tables(), 'event');
+    tables     text[] := array_remove(array_remove(slot_parents(), 'event'), 'ban');
     dependents text[];
     definition text;
     dropped    text;
@@ -17,14 +20,7 @@ BEGIN
     IF tables_are_shared() THEN
         RETURN false;
     END IF;
-    -- Below deadlock_timeout, so that this gives way to a reader, which locks the tables in another order.
-    SET LOCAL lock_timeout = '500ms';
-    LOCK TABLE lane IN EXCLUSIVE MODE;
     EXECUTE format('LOCK TABLE %s', array_to_string(tables, ', '));
-    IF EXISTS (SELECT 1 FROM (SELECT prrelid FROM pg_publication_rel UNION ALL SELECT srrelid FROM pg_subscription_rel) r (id)
-               WHERE pg_partition_root(r.id) = ANY (tables::regclass[]) OR r.id = 'move_marker'::regclass) THEN
-        RAISE EXCEPTION 'a publication or a subscription has tables of this store: wait until all moves have ended';
-    END IF;
 
     -- Functions that take or return a table's rows.
     SELECT array_agg(pg_get_functiondef(f.id)), string_agg(f.id::regprocedure::text, ', ') INTO dependents, dropped
@@ -55,13 +51,16 @@ END $$;
 CREATE OR REPLACE FUNCTION share_table(p_table text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     primary_key text := (SELECT pg_get_constraintdef(k.oid) FROM pg_constraint k WHERE k.conrelid = p_table::regclass AND k.contype = 'p');
+    -- Tables whose rows change often leave room on their pages.
+    fill_factor integer := CASE WHEN p_table IN ('member', 'inbox', 'key_device', 'key_message') THEN 70 ELSE 100 END;
     before      record;
     granted     record;
     copied      bigint;
+    dependents  text;
 BEGIN
     SELECT c.relowner, c.relacl INTO before FROM pg_class c WHERE c.oid = p_table::regclass;
     EXECUTE format('ALTER TABLE %I RENAME TO partitioned', p_table);
-    EXECUTE format('CREATE TABLE %I (LIKE partitioned INCLUDING ALL EXCLUDING INDEXES) WITH (fillfactor = %s)', p_table, fill_factor(p_table));
+    EXECUTE format('CREATE TABLE %I (LIKE partitioned INCLUDING ALL EXCLUDING INDEXES) WITH (fillfactor = %s)', p_table, fill_factor);
     PERFORM revoke_default_grants(ARRAY[p_table::regclass::oid]);
     EXECUTE format('INSERT INTO %I SELECT * FROM partitioned', p_table);
     GET DIAGNOSTICS copied = ROW_COUNT;
@@ -78,4 +77,8 @@ BEGIN
     IF copied > 0 THEN
         EXECUTE format('ANALYZE %I', p_table);
     END IF;
+-- Nodes log only an error's message.
+EXCEPTION WHEN dependent_objects_still_exist THEN
+    GET STACKED DIAGNOSTICS dependents = PG_EXCEPTION_DETAIL;
+    RAISE EXCEPTION 'drop what depends on the table %: %', p_table, dependents;
 END $$;

@@ -38,31 +38,26 @@ BEGIN
     END IF;
 END $$;
 
--- In the target: makes a slot empty. Its partitions are not dropped: that would lock the parents.
+-- In the target: makes a slot empty. Its partition is not dropped: that would lock the log.
 CREATE OR REPLACE FUNCTION empty_slot(p_move bigint, p_slot integer, p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-    leaf text;
 BEGIN
     PERFORM check_fill(p_move, ARRAY[p_slot], p_fill);
     PERFORM create_slot(p_slot);
-    FOR leaf IN SELECT slot_leaves(ARRAY[p_slot]) LOOP
-        EXECUTE format('TRUNCATE %I', leaf);
-    END LOOP;
+    EXECUTE format('TRUNCATE event_s%s', p_slot);
     DELETE FROM involvement_cursor WHERE slot = p_slot;
     UPDATE slot_fence SET needs_backfill = true WHERE slot = p_slot;
     PERFORM delete_slot_rows(p_slot, NULL);
     DELETE FROM slot_cursor WHERE slot = p_slot;
 END $$;
 
--- Deletes a slot's rows that are in no partition of its own, up to p_limit in each table. Returns whether there were any.
+-- Deletes a slot's rows outside the log, up to p_limit in each table. Returns whether there were any.
 CREATE OR REPLACE FUNCTION delete_slot_rows(p_slot integer, p_limit integer) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
     shared   text;
     deleted  bigint;
     had_rows boolean := false;
 BEGIN
-    FOR shared IN SELECT unnest(slot_parents() || ARRAY['involvement', 'typed_conversation', 'team_user'])
-            EXCEPT SELECT unnest(partitioned_tables()) LOOP
+    FOREACH shared IN ARRAY array_remove(slot_parents(), 'event') || ARRAY['involvement', 'typed_conversation', 'team_user'] LOOP
         EXECUTE format('DELETE FROM %1$I WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$I WHERE slot = $1 LIMIT $2))', shared) USING p_slot, p_limit;
         GET DIAGNOSTICS deleted = ROW_COUNT;
         had_rows := had_rows OR deleted > 0;
@@ -70,16 +65,13 @@ BEGIN
     RETURN had_rows;
 END $$;
 
--- In the source: publishes the move's marker. From now on the slots' changes are recorded. A table is published under its own name, and not
--- under those of its partitions, because the target may have the other layout.
+-- In the source: publishes the move's marker. From now on the slots' changes are recorded.
 CREATE OR REPLACE FUNCTION publish_move(p_name text, p_move bigint, p_slots integer[]) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     EXECUTE format($q$CREATE PUBLICATION %I FOR TABLE move_marker WHERE (move_id = %s)
                       WITH (publish = 'insert, update, delete', publish_via_partition_root = true)$q$, p_name, p_move);
-    IF tables_are_shared() THEN
-        PERFORM 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) ORDER BY f.slot FOR UPDATE;
-        UPDATE slot_fence SET publications = publications || p_name WHERE slot = ANY (p_slots);
-    END IF;
+    PERFORM 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) ORDER BY f.slot FOR UPDATE;
+    UPDATE slot_fence SET publications = publications || p_name WHERE slot = ANY (p_slots);
 END $$;
 
 CREATE OR REPLACE FUNCTION unpublish_move(p_name text) RETURNS void LANGUAGE plpgsql AS $$

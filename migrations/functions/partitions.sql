@@ -7,22 +7,9 @@ CREATE OR REPLACE FUNCTION slot_parents() RETURNS text[] LANGUAGE sql IMMUTABLE 
                  'personal_job', 'ban']
 $$;
 
--- Whether only the log is partitioned: see layout.sql.
-CREATE OR REPLACE FUNCTION tables_are_shared() RETURNS boolean LANGUAGE sql STABLE AS $$
-    SELECT c.relkind = 'r' FROM pg_class c WHERE c.relname = 'inbox' AND pg_table_is_visible(c.oid)
-$$;
-
-CREATE OR REPLACE FUNCTION partitioned_tables() RETURNS text[] LANGUAGE sql STABLE AS $$
-    SELECT CASE WHEN tables_are_shared() THEN ARRAY['event'] ELSE array_remove(slot_parents(), 'ban') END
-$$;
-
+-- The slots' partitions. Only the log has any.
 CREATE OR REPLACE FUNCTION slot_leaves(p_slots integer[]) RETURNS SETOF text LANGUAGE sql STABLE AS $$
-    SELECT format('%s_s%s', parent, slot) FROM unnest(p_slots) AS slot, unnest(partitioned_tables()) AS parent
-$$;
-
--- Tables whose rows change often leave room on their pages.
-CREATE OR REPLACE FUNCTION fill_factor(p_table text) RETURNS integer LANGUAGE sql IMMUTABLE AS $$
-    SELECT CASE WHEN p_table IN ('member', 'inbox', 'key_device', 'key_message') THEN 70 ELSE 100 END
+    SELECT 'event_s' || slot FROM unnest(p_slots) AS slot
 $$;
 
 -- Where a slot's partition of a table belongs: to the table, or, in a cluster of many slots, to a group of 64, which is itself a partition of it. To
@@ -49,36 +36,26 @@ BEGIN
     RETURN grouped;
 END $$;
 
--- Makes a slot's leaves where they are missing: created standalone, then attached, which locks the parent only against
+-- Makes a slot's partition if it is missing: created standalone, then attached, which locks the parent only against
 -- other attachments.
 CREATE OR REPLACE FUNCTION create_slot(p_slot integer) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-    parent text;
-    leaf   text;
+    leaf text := 'event_s' || p_slot;
 BEGIN
     -- The caller may have waited for an advisory lock while another node made these tables. to_regclass answers from this session's cache,
     -- which Postgres refreshes when a table is locked, and not after an advisory lock.
     LOCK TABLE slot_fence IN ROW EXCLUSIVE MODE;
-    FOREACH parent IN ARRAY partitioned_tables() LOOP
-        leaf := parent || '_s' || p_slot;
-        CONTINUE WHEN to_regclass(leaf) IS NOT NULL;
-        EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL) WITH (fillfactor = %s)', leaf, parent, fill_factor(parent));
+    IF to_regclass(leaf) IS NULL THEN
+        EXECUTE format('CREATE TABLE %I (LIKE event INCLUDING ALL)', leaf);
         PERFORM revoke_default_grants(ARRAY[leaf::regclass::oid]);
-        IF parent = 'event' THEN
-            EXECUTE format('ALTER TABLE %I ADD PRIMARY KEY (conversation_id, seq)', leaf);
-            EXECUTE format('CREATE UNIQUE INDEX %I ON %I (conversation_id, sender_id, temp_id)', leaf || '_temp_id', leaf);
-            EXECUTE format('CREATE UNIQUE INDEX %I ON %I (id)', leaf || '_id', leaf);
-            EXECUTE 'CREATE INDEX ' || index_of_targets(p_slot);
-        ELSIF parent = 'member' THEN
-            EXECUTE format('CREATE INDEX %I ON %I (standing_id) WHERE standing_id IS NOT NULL', leaf || '_standing', leaf);
-        ELSIF parent = 'audit' AND p_slot = 0 THEN
-            EXECUTE format('CREATE UNIQUE INDEX %I ON %I (id)', leaf || '_id', leaf);
-        END IF;
-        EXECUTE format('ALTER TABLE %I ATTACH PARTITION %I FOR VALUES IN (%s)', slot_parent(parent, p_slot), leaf, p_slot);
-    END LOOP;
+        EXECUTE format('ALTER TABLE %I ADD PRIMARY KEY (conversation_id, seq)', leaf);
+        EXECUTE format('CREATE UNIQUE INDEX %I ON %I (conversation_id, sender_id, temp_id)', leaf || '_temp_id', leaf);
+        EXECUTE format('CREATE UNIQUE INDEX %I ON %I (id)', leaf || '_id', leaf);
+        EXECUTE 'CREATE INDEX ' || index_of_targets(p_slot);
+        EXECUTE format('ALTER TABLE %I ATTACH PARTITION %I FOR VALUES IN (%s)', slot_parent('event', p_slot), leaf, p_slot);
+    END IF;
     INSERT INTO slot_fence (slot) VALUES (p_slot) ON CONFLICT DO NOTHING;
-    -- No node below level 10 writes to a store with shared tables.
-    IF FOUND AND tables_are_shared() THEN
+    IF FOUND THEN
         INSERT INTO involvement_cursor (slot) VALUES (p_slot) ON CONFLICT DO NOTHING;
     END IF;
 END $$;

@@ -20,8 +20,7 @@ BEGIN
         UPDATE member m SET left_seq = x.seq
             WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.left_seq IS NULL AND m.joined_seq < x.seq;
         UPDATE conversation c SET deleted_seq = x.seq, floor_seq = x.seq - 1, emptyings = c.emptyings + 1,
-                purged_seq = coalesce(c.purged_seq, greatest(c.removed_seq, c.deleted_seq)), banned = NULL, banned_by = NULL, banned_at_ms = NULL,
-                locked_bans = NULL, ban_count = 0
+                purged_seq = coalesce(c.purged_seq, greatest(c.removed_seq, c.deleted_seq)), ban_count = 0
             WHERE c.slot = x.slot AND c.id = x.conversation;
         DELETE FROM ban b WHERE b.slot = x.slot AND b.conversation_id = x.conversation;
     END LOOP;

@@ -1,6 +1,6 @@
 -- === Reactions, replies and edits of a message ===
 -- See docs/adr/0069-counts-are-kept-at-the-write.md. Whoever changes reactions or adds replies also changes the message's counts, if it has
--- any, and holds the slot's content lock. A message gets counts with its first response from level 19 on. Without them, readers count.
+-- any, and holds the slot's content lock. A message gets counts with its first response. One that was stored without them is counted by its readers.
 
 -- What an event is to its target, shadowed or not: 1 a reply, 2 an edit, 3 a deletion, 4 a reaction, 0 an edit or a reaction that was emptied.
 -- The log's index of targets has this value, so it must never change.
@@ -24,12 +24,7 @@ CREATE OR REPLACE FUNCTION is_current(p_emoji text, p_round bigint, p_message_ro
     SELECT NOT is_vote(p_emoji) OR p_round IS NOT DISTINCT FROM p_message_round
 $$;
 
--- Whether all nodes know counts, pending emptyings and the table `ban`.
-CREATE OR REPLACE FUNCTION keeps_counts() RETURNS boolean LANGUAGE sql AS $$
-    SELECT coalesce((SELECT i.level >= 19 FROM store_identity i), false)
-$$;
-
--- A message from before level 19 with at most so many reactions or replies is counted in the lane. Others are left to the backfill.
+-- A message without counts that has at most so many reactions or replies is counted in the lane. Others are left to the backfill.
 CREATE OR REPLACE FUNCTION few_responses() RETURNS integer LANGUAGE sql IMMUTABLE AS 'SELECT 100';
 
 -- Counts a message's reactions and replies, unless it has more than p_most of either.
@@ -126,7 +121,7 @@ BEGIN
                           GROUP BY 1 HAVING sum(c.n) > 0) g)
                 WHERE conversation_id = $1 AND seq = $2
             $q$, x.slot) USING x.conversation, x.seq, x.replies, voters, emojis, changes;
-        ELSIF keeps_counts() THEN
+        ELSE
             PERFORM count_responses(x.slot, x.conversation, x.seq, x.events + few_responses());
         END IF;
     END LOOP;

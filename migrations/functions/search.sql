@@ -193,17 +193,3 @@ BEGIN
         WHERE s.slot = p_slot AND v.removed_seq > 0 AND m.conversation_id = s.id AND m.seq <= v.removed_seq;
     RETURN true;
 END $$;
-
--- What nodes of 0.2.0 call.
-CREATE OR REPLACE FUNCTION search_scope(p_user uuid, p_slots integer[], p_ids uuid[])
-RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE sql AS $$
-    SELECT * FROM search_scope(p_user, p_slots, p_ids, 1)
-$$;
-CREATE OR REPLACE FUNCTION search_unindexed(p_slots integer[], p_ids uuid[], p_bytes integer)
-RETURNS TABLE (conversation uuid, message uuid, message_seq bigint, message_body bytea) LANGUAGE sql AS $$
-    SELECT * FROM search_unindexed(p_slots, p_ids, array_fill(1::bigint, ARRAY[cardinality(p_ids)]), p_bytes, 1)
-$$;
-CREATE OR REPLACE FUNCTION search_unindexed_names(p_limit integer) RETURNS TABLE (slot integer, user_id uuid, name text) LANGUAGE sql AS $$
-    SELECT * FROM search_unindexed_names(p_limit, 1)
-$$;
-CREATE OR REPLACE FUNCTION search_slots_due() RETURNS SETOF integer LANGUAGE sql STABLE AS $$ SELECT * FROM search_slots_due(1) $$;

@@ -18,7 +18,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     cluster::{
-        controller::Levels,
         slots::{Serving, SlotTable},
         store_catalog::StoreCatalog,
     },
@@ -51,7 +50,6 @@ pub struct Ownership {
     pub mailboxes: MailboxHandle,
     pub webhooks: WebhooksHandle,
     pub table: SlotTable,
-    pub levels: Levels,
     pub teams: tertulia_runtime::config::Teams,
 }
 
@@ -91,7 +89,7 @@ pub async fn run(
 impl Ownership {
     async fn prepare(&self, store: &Store, map: &ShardMap) -> Result<(), StoreError> {
         let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
-        store.prepare(stamp, self.levels.layout_of_new_stores(map)).await?;
+        store.prepare(stamp).await?;
         store.check_teams(self.teams).await
     }
 
@@ -161,6 +159,11 @@ impl Ownership {
                 Ok(taken) => taken,
                 Err(error @ (StoreError::Foreign(_) | StoreError::HasTeams | StoreError::Migration(_))) => {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
+                }
+                // Its conversion has its own log lines.
+                Err(StoreError::OldLayout) => {
+                    complete = false;
+                    continue;
                 }
                 Err(error) => {
                     tracing::warn!(%store, error = %errors::chain(&error), "slots cannot be taken over yet");

@@ -16,7 +16,7 @@ use tertulia_runtime::{
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
 };
-use tertulia_wire::cluster::{Check, LEVEL, ProcessReport, TOPOLOGY};
+use tertulia_wire::cluster::{Check, LEVEL, ProcessReport};
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
@@ -41,7 +41,9 @@ use crate::{
         slots::SlotTable,
         store_catalog::StoreCatalog,
         store_probe::StoreProbe,
-        stored_level, upkeep,
+        stored_level,
+        upgrade::{self, UpgradeGate},
+        upkeep,
     },
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, LIVE_CHANNEL, TYPING_CHANNEL},
     features::{
@@ -132,7 +134,7 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
     };
     let raft = Raft::start(raft_config, Arc::new(make_client), &supervisor).await?;
     if let Some(LeasedStart { cluster, inherited, raft: shared, .. }) = &leased_start {
-        begin_cluster(&raft, &config, *cluster, Some(inherited.clone())).await?;
+        begin_cluster(&raft, &config, *cluster, inherited.clone()).await?;
         shared.get_or_init(|| raft.clone());
     }
     let gate = RaftGate::default();
@@ -195,7 +197,6 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
             stores: stores.clone(),
             lanes: lanes.clone(),
             redis: redis.clone(),
-            map: raft.map(),
             best_effort: BestEffort::start(webhook_queues, &supervisor),
         },
         &supervisor,
@@ -249,19 +250,22 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         mailboxes: mailboxes.clone(),
         webhooks,
         table: table.clone(),
-        levels: levels.clone(),
     };
-    supervisor.spawn(TaskSpec::fatal("slots"), ownership::run(ownership, raft.map(), token.clone()));
+    let upgrade_gate = UpgradeGate::default();
+    let opening = upgrade_gate.clone().run(writer, raft.map(), stores.clone(), peer_versions.clone());
+    supervisor.spawn(TaskSpec::fatal("upgrade").abort_last(), opening);
+    upgrade::start_conversions(&stores, raft.map());
+    let slots = ownership::run(ownership, raft.map(), token.clone());
+    supervisor.spawn(TaskSpec::fatal("slots"), upgrade_gate.clone().then(token.clone(), slots));
 
     let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses.clone());
     stored_level::start(&stores, raft.map());
-    backfill::start(&stores, table.clone(), raft.map());
+    backfill::start(&stores, table.clone());
     let arrival = Arrival::new(node, raft.clone(), stores.clone());
     supervisor
         .spawn(TaskSpec::fatal("arrival").abort_last(), arrival.clone().watch(peers.clone(), peer_versions.clone()));
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
-    let controller =
-        Controller::new(node, raft.clone(), node_timeout, levels.clone(), store_probe.clone(), arrival.clone());
+    let controller = Controller::new(node, raft.clone(), node_timeout, levels, store_probe.clone(), arrival.clone());
     supervisor.spawn(TaskSpec::fatal("upkeep").abort_last(), upkeep::run(raft.clone(), controller.absent()));
     let heartbeats = controller.heartbeats();
     supervisor.spawn(TaskSpec::fatal("heartbeats"), controller.clone().beat(token.clone()));
@@ -284,9 +288,8 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         bytes_per_second: tuning.move_bytes_per_second,
         sealed_max: Duration::from_millis(tuning.move_sealed_ms),
         progresses: progresses.clone(),
-        levels,
     };
-    supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));
+    supervisor.spawn(TaskSpec::fatal("moves"), upgrade_gate.clone().then(token.clone(), mover.run(token.clone())));
 
     let retention = RetentionParts {
         stores: stores.clone(),
@@ -360,8 +363,17 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
 
     let is_stopping = controller.is_stopping();
     let has_joined = setup.secret.is_some() && !setup.known_nodes().is_empty();
-    let admin =
-        Admin { writer, has_joined, raft: raft.clone(), table, store_probe, arrival, is_stopping, metrics: rendered };
+    let admin = Admin {
+        writer,
+        has_joined,
+        raft: raft.clone(),
+        table,
+        store_probe,
+        arrival,
+        upgrade_gate,
+        is_stopping,
+        metrics: rendered,
+    };
     supervisor.spawn(TaskSpec::fatal("admin"), port::run(admin, console, admin_listener, token));
 
     let reason = supervisor.wait_for_end().await?;
@@ -376,7 +388,7 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
 }
 
 async fn report_to(peers: Peers, report: ProcessReport) -> anyhow::Result<()> {
-    let map = || peers.map().borrow().clone().filter(|map| map.level() >= TOPOLOGY);
+    let map = || peers.map().borrow().clone();
     keep_reporting(report, || map().map(|map| peers.others(&map)).unwrap_or_default(), peers.map()).await;
     Ok(())
 }

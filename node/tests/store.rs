@@ -12,7 +12,7 @@ use std::{
 
 use bytes::Bytes;
 use tertulia_node::store::{
-    AppendBatch, Consumer, DuplicateKey, FoldBatch, LaneConnection, LaneId, Layout, NewEvent, PageReach, Stamp, Store,
+    AppendBatch, Consumer, DuplicateKey, FoldBatch, LaneConnection, LaneId, NewEvent, PageReach, Stamp, Store,
     StoreError, Writer, WrittenConversation, WrittenKind, WrittenMember,
 };
 use tertulia_shard_map::{
@@ -55,16 +55,11 @@ impl Owner {
     }
 
     pub async fn of(store: Store, epoch: u64) -> Self {
-        Self::stamped(store, epoch, stamp(), Layout::Shared).await
+        Self::stamped(store, epoch, stamp()).await
     }
 
-    pub async fn in_layout(cluster: &Cluster, layout: Layout) -> Self {
-        let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
-        Self::stamped(store, 1, stamp(), layout).await
-    }
-
-    async fn stamped(store: Store, epoch: u64, stamp: Stamp, layout: Layout) -> Self {
-        store.prepare(stamp, layout).await.expect("the store is ours");
+    async fn stamped(store: Store, epoch: u64, stamp: Stamp) -> Self {
+        store.prepare(stamp).await.expect("the store is ours");
         let mut lane = LaneConnection::new(store.clone(), LaneId::append(0));
         lane.reopen().await.expect("the lane opens");
         let epoch = Epoch::new(epoch);
@@ -133,7 +128,7 @@ async fn differing_sql_functions_are_replaced_unless_the_schema_is_newer() {
     let sql = cluster.sql(1).await;
     let are_replaced = async || -> bool {
         sql.batch_execute("DROP FUNCTION commit_events; COMMENT ON FUNCTION slot_parents IS 'other'").await.unwrap();
-        store.prepare(stamp(), Layout::Shared).await.unwrap();
+        store.prepare(stamp()).await.unwrap();
         sql.query_one("SELECT to_regproc('commit_events') IS NOT NULL", &[]).await.unwrap().get(0)
     };
     assert!(are_replaced().await);
@@ -148,7 +143,7 @@ async fn slot_partitions_are_grouped_except_next_to_existing_ungrouped_ones() {
     let cluster = Cluster::builder().start_servers().await;
     let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
     let many = Stamp { slots: SlotCount::try_from(512).expect("a power of two"), ..stamp() };
-    let mut owner = Owner::stamped(store, 1, many, Layout::Shared).await;
+    let mut owner = Owner::stamped(store, 1, many).await;
     owner.lane.append(&owner.batch([1, 2])).await.expect("it owns the slot");
     assert_eq!(events_in(&cluster).await, 2);
 
@@ -172,7 +167,7 @@ async fn nodes_make_partitions_at_the_same_time_even_of_the_same_slots() {
     let many = Stamp { slots: SlotCount::try_from(512).expect("a power of two"), ..stamp() };
     let take = async |node: u16| {
         let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(node.into(), 1), 2).expect("a sound DSN");
-        store.prepare(many, Layout::Shared).await.expect("the store is ours");
+        store.prepare(many).await.expect("the store is ours");
         // In each of four groups, every node takes one slot of its own and one contested slot.
         let slots = (0..4).flat_map(|group| [group * 64 + node, group * 64 + 9]);
         let wanted: Vec<_> = slots.map(|slot| (Slot::new(slot), Epoch::new(node.into()))).collect();
@@ -435,12 +430,12 @@ async fn topic_pages_report_the_log_end_and_webhooks_have_their_own_cursor() {
 async fn a_store_of_another_cluster_is_refused() {
     let cluster = Cluster::builder().start_servers().await;
     let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
-    store.prepare(stamp(), Layout::Shared).await.expect("nobody's so far");
-    store.prepare(stamp(), Layout::Shared).await.expect("ours");
+    store.prepare(stamp()).await.expect("nobody's so far");
+    store.prepare(stamp()).await.expect("ours");
     let foreign = Stamp { cluster: ClusterId::from_u128(78), ..stamp() };
-    assert_matches!(store.prepare(foreign, Layout::Shared).await, Err(StoreError::Foreign(_)));
+    assert_matches!(store.prepare(foreign).await, Err(StoreError::Foreign(_)));
     let reshuffled = Stamp { slots: SlotCount::try_from(32).expect("a power of two"), ..stamp() };
-    assert_matches!(store.prepare(reshuffled, Layout::Shared).await, Err(StoreError::Foreign(_)));
+    assert_matches!(store.prepare(reshuffled).await, Err(StoreError::Foreign(_)));
 }
 
 #[tokio::test]
@@ -449,7 +444,7 @@ async fn a_guest_node_uses_one_read_connection_until_it_takes_slots() {
         "SELECT 1 FROM pg_stat_activity WHERE application_name LIKE '% read' AND query LIKE '%pg_database_size%'";
     let cluster = Cluster::builder().start_servers().await;
     let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 4).expect("a sound DSN");
-    store.prepare(stamp(), Layout::Shared).await.expect("the store is ours");
+    store.prepare(stamp()).await.expect("the store is ours");
     let sql = cluster.sql(1).await;
     let connections_used = async || {
         futures_util::future::try_join_all([(); 4].map(|()| store.size_bytes())).await.expect("the store answers");

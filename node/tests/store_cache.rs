@@ -7,8 +7,8 @@ use futures_util::future::join_all;
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
 use tertulia_node::store::{
-    AppendBatch, FoldBatch, LaneConnection, LaneId, Layout, NameFrom, NewEvent, Stamp, Store, StoreError,
-    StoredProfile, Writer, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
+    AppendBatch, FoldBatch, LaneConnection, LaneId, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile,
+    Writer, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     cache::{self, At, Cache},
 };
 use tertulia_runtime::{config::CacheConfig, tasks::Supervisor};
@@ -57,10 +57,7 @@ impl Owner {
         let cluster = Cluster::builder().start_servers().await;
         let store = store(&cluster, 1);
         let slots = SlotCount::try_from(slots).expect("a power of two");
-        store
-            .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
-            .await
-            .expect("the store is ours");
+        store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
         let mut log = LaneConnection::new(store.clone(), LaneId::append(0));
         let mut people = LaneConnection::new(store.clone(), LaneId::FOLD);
         log.reopen().await.expect("the lane opens");

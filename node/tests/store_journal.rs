@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tertulia_node::{
     log::append::{Journal, JournalSettings},
-    store::{AppendBatch, ConversationKey, Layout, MemberKey, WrittenStanding},
+    store::{AppendBatch, ConversationKey, MemberKey, WrittenStanding},
 };
 use tertulia_shard_map::{Epoch, EventId, MessageNo, Seq, UserId};
 use tertulia_test_support::Cluster;
@@ -24,8 +24,8 @@ struct Busy {
 }
 
 impl Busy {
-    async fn start(cluster: &Cluster, layout: Layout) -> Self {
-        let mut owner = Owner::in_layout(cluster, layout).await;
+    async fn start(cluster: &Cluster) -> Self {
+        let mut owner = Owner::take(cluster, writer(1, 1), 1).await;
         owner.lane.append(&owner.batch(1..=3)).await.expect("a commit");
         let journal = Journal::new(JournalSettings::new(DELAY, 512), owner.store.unwritten_marks().clone());
         Self { owner, journal, sql: cluster.sql(1).await, now: Duration::ZERO }
@@ -67,7 +67,7 @@ fn read(id: u128, user: UserId, seq: u64) -> WrittenStanding {
 #[tokio::test]
 async fn readers_see_marks_that_are_only_in_the_journal() {
     let cluster = Cluster::builder().start_servers().await;
-    let mut busy = Busy::start(&cluster, Layout::Shared).await;
+    let mut busy = Busy::start(&cluster).await;
     busy.commit(vec![read(2001, ANA, 1), read(2002, BEA, 2)]).await;
     busy.now = DELAY / 2;
     let repeated = busy.commit(vec![read(2003, ANA, 3)]).await;
@@ -95,7 +95,7 @@ async fn readers_see_marks_that_are_only_in_the_journal() {
 #[tokio::test]
 async fn a_commit_of_many_marks_is_paged_in_order_and_not_toasted() {
     let cluster = Cluster::builder().start_servers().await;
-    let mut busy = Busy::start(&cluster, Layout::Shared).await;
+    let mut busy = Busy::start(&cluster).await;
     let users = || (1..=250).map(UserId::from_u128);
     let joining = AppendBatch { members: users().map(member).collect(), ..busy.owner.batch([]) };
     busy.owner.lane.append(&joining).await.unwrap();
@@ -108,35 +108,33 @@ async fn a_commit_of_many_marks_is_paged_in_order_and_not_toasted() {
 
 #[tokio::test]
 async fn the_journal_is_applied_on_takeover_on_seal_and_after_an_in_doubt_commit() {
-    for layout in [Layout::Shared, Layout::PerSlot] {
-        let cluster = Cluster::builder().start_servers().await;
-        let mut busy = Busy::start(&cluster, layout).await;
-        let unknown = busy.commit(vec![read(2001, ANA, 1)]).await;
-        busy.journal.doubt(&unknown);
-        busy.commit(vec![read(2002, ANA, 2)]).await;
-        assert_eq!(busy.stored().await, (1, 1), "{layout:?}");
+    let cluster = Cluster::builder().start_servers().await;
+    let mut busy = Busy::start(&cluster).await;
+    let unknown = busy.commit(vec![read(2001, ANA, 1)]).await;
+    busy.journal.doubt(&unknown);
+    busy.commit(vec![read(2002, ANA, 2)]).await;
+    assert_eq!(busy.stored().await, (1, 1));
 
-        let taker = Owner::take(&cluster, writer(2, 1), 2).await;
-        assert_eq!(busy.stored().await, (2, 0), "{layout:?}");
-        assert_eq!(taker.store.log_ends(&[SLOT]).await.unwrap(), [(SLOT, EventId::from_u128(2002))]);
+    let taker = Owner::take(&cluster, writer(2, 1), 2).await;
+    assert_eq!(busy.stored().await, (2, 0));
+    assert_eq!(taker.store.log_ends(&[SLOT]).await.unwrap(), [(SLOT, EventId::from_u128(2002))]);
 
-        busy.owner = taker;
-        busy.commit(vec![read(2003, BEA, 3)]).await;
-        assert_eq!(busy.stored().await, (2, 1), "{layout:?}");
-        // Imitate `publish_move`, which itself would need logical replication.
-        busy.sql.batch_execute("UPDATE slot_fence SET publications = '{move}'").await.unwrap();
-        let seal = format!("SELECT seal_slots(1, '{{{SLOT}}}', '{{{}}}')", Epoch::new(3));
-        busy.sql.batch_execute(&seal).await.unwrap();
-        assert_eq!(busy.stored().await, (5, 0), "{layout:?}");
-        let noted = busy.sql.query("SELECT 1 FROM changed_unit WHERE parent = 'member'", &[]).await.unwrap();
-        assert_eq!(noted.len(), usize::from(layout == Layout::Shared), "the move's last comparison covers it");
-    }
+    busy.owner = taker;
+    busy.commit(vec![read(2003, BEA, 3)]).await;
+    assert_eq!(busy.stored().await, (2, 1));
+    // Imitate `publish_move`, which itself would need logical replication.
+    busy.sql.batch_execute("UPDATE slot_fence SET publications = '{move}'").await.unwrap();
+    let seal = format!("SELECT seal_slots(1, '{{{SLOT}}}', '{{{}}}')", Epoch::new(3));
+    busy.sql.batch_execute(&seal).await.unwrap();
+    assert_eq!(busy.stored().await, (5, 0));
+    let noted = busy.sql.query("SELECT 1 FROM changed_unit WHERE parent = 'member'", &[]).await.unwrap();
+    assert_eq!(noted.len(), 1, "the move's last comparison covers it");
 }
 
 #[tokio::test]
 async fn a_message_is_not_found_unread_while_its_read_is_only_in_the_journal() {
     let cluster = Cluster::builder().start_servers().await;
-    let mut busy = Busy::start(&cluster, Layout::Shared).await;
+    let mut busy = Busy::start(&cluster).await;
     let (store, owned) = (busy.owner.store.clone(), (SLOT, busy.owner.epoch));
     let unread = async || store.unread_page(owned, EventId::from_u128(0), 10, i64::MAX).await.unwrap().items.len();
     assert_eq!(unread().await, 1);

@@ -4,8 +4,8 @@
 use std::{assert_matches, collections::BTreeSet};
 
 use tertulia_node::store::{
-    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, Layout, ServedUser, Stamp, Store,
-    StoreError, StoredBlock, Writer,
+    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, ServedUser, Stamp, Store, StoreError,
+    StoredBlock, Writer,
 };
 use tertulia_shard_map::{
     ClusterId, DeviceMessageId, Epoch, Incarnation, KeyDeviceId, NodeId, QueuePosition, Slot, SlotCount, StoreId,
@@ -37,10 +37,7 @@ impl Owner {
         let writer = Writer { node: NodeId::new(node), incarnation: Incarnation::new(1) };
         let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer, 2).expect("a sound DSN");
         let slots = SlotCount::try_from(16).expect("a power of two");
-        store
-            .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
-            .await
-            .expect("the store is ours");
+        store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
         let mut lane = LaneConnection::new(store.clone(), LaneId::KEYS);
         lane.reopen().await.expect("the lane opens");
         let taken = store.take_slots(&[(SLOT, epoch), (Slot::new(6), epoch)]).await.expect("the store answers");
@@ -99,7 +96,7 @@ const fn served(user: UserId) -> ServedUser {
 }
 
 fn claim(devices: &[DeviceAddress]) -> KeysWrite {
-    KeysWrite::Claim { slot: SLOT, devices: devices.to_vec() }
+    KeysWrite::ClaimFor { slot: SLOT, claimer: PHONE.user, devices: devices.to_vec(), spared: Vec::new() }
 }
 
 fn acknowledge(up_to: u64) -> KeysWrite {

@@ -1,74 +1,42 @@
-//! Both layouts on a real Postgres: the conversion, what a move compares again, and the index of a user's conversations.
+//! A store's shared tables on a real Postgres: what a move compares again, the index of a user's conversations, and migrations.
 
 use std::assert_matches;
 
-use tertulia_node::store::{AppendBatch, Layout, NewEvent, StoreError};
+use tertulia_node::store::{AppendBatch, NewEvent, StoreError};
 use tertulia_shard_map::{MoveId, UserId};
 use tertulia_test_support::{Cluster, eventually};
-use tertulia_wire::cluster::{LEVEL, PersonalReply};
+use tertulia_wire::cluster::PersonalReply;
 use tokio_postgres::Client;
 
-use crate::store::{ANA, BEA, Owner, SLOT, event, stamp, wait_for_blocked};
+use crate::store::{ANA, BEA, Owner, SLOT, event, stamp, writer};
 
 const OUTSIDER: UserId = UserId::from_u128(3);
-const HASHES: &str = "SELECT string_agg(u::text, ' ' ORDER BY u) FROM all_units('{5, 6}') u";
 
 async fn text(sql: &Client, query: &str) -> String {
     sql.query_one(&format!("SELECT coalesce(({query})::text, '')"), &[]).await.expect("the store answers").get(0)
 }
 
 #[tokio::test]
-async fn a_layout_conversion_keeps_rows_and_privileges_and_blocked_reads_succeed() {
+async fn a_move_detects_rows_changed_in_its_slots() {
     let cluster = Cluster::builder().start_servers().await;
-    let mut owner = Owner::in_layout(&cluster, Layout::PerSlot).await;
-    owner.lane.append(&owner.batch([1, 2])).await.unwrap();
-    let (sql, mut watcher) = (cluster.sql(1).await, cluster.sql(1).await);
-    sql.batch_execute("GRANT SELECT ON inbox TO pg_monitor; SELECT renew_personal_job(5, gen_random_uuid(), '1', 1)")
-        .await
-        .unwrap();
-    owner.store.prepare(stamp(), Layout::Shared).await.unwrap();
-    assert_eq!(text(&sql, "tables_are_shared()").await, "false", "a node converts no store that has slots");
-
-    let before = text(&sql, HASHES).await;
-    sql.batch_execute("CREATE VIEW of_the_operator AS TABLE report").await.unwrap();
-    let refused = sql.batch_execute("SELECT share_tables()").await.unwrap_err();
-    assert!(format!("{refused:?}").contains("of_the_operator"), "{refused:?}");
-    sql.batch_execute("DROP VIEW of_the_operator; BEGIN; SELECT share_tables()").await.unwrap();
-    let (due, ()) = tokio::join!(owner.store.next_personal_jobs(&[SLOT]), async {
-        wait_for_blocked(&mut watcher).await;
-        sql.batch_execute("COMMIT").await.unwrap();
-    });
-    assert_eq!(due.unwrap(), [Some(0)]);
-    assert_eq!(text(&sql, HASHES).await, before);
-    assert_eq!(text(&sql, "has_table_privilege('pg_monitor', 'inbox', 'SELECT')").await, "true");
-    let partitions = "SELECT string_agg(relname, ' ' ORDER BY relname) FROM pg_class WHERE relispartition";
-    assert_eq!(text(&sql, partitions).await, "event_s5 event_s6");
-    owner.lane.append(&owner.batch([3])).await.expect("an open lane goes on");
-}
-
-#[tokio::test]
-async fn a_move_detects_rows_changed_in_its_slots_in_both_table_layouts() {
-    for layout in [Layout::PerSlot, Layout::Shared] {
-        let cluster = Cluster::builder().start_servers().await;
-        let (mut owner, sql) = (Owner::in_layout(&cluster, layout).await, cluster.sql(1).await);
-        owner.lane.append(&owner.batch([1])).await.unwrap();
-        assert_eq!(text(&sql, "SELECT count(*) FROM changed_unit").await, "0");
-        sql.batch_execute("SELECT publish_move('tertulia_move_0000004d_1_1', 1, '{5}')").await.unwrap();
-        let source = owner.store.move_end(stamp().cluster, MoveId::new(1), vec![SLOT]).await.unwrap();
+    let (mut owner, sql) = (Owner::take(&cluster, writer(1, 1), 1).await, cluster.sql(1).await);
+    owner.lane.append(&owner.batch([1])).await.unwrap();
+    assert_eq!(text(&sql, "SELECT count(*) FROM changed_unit").await, "0");
+    sql.batch_execute("SELECT publish_move('tertulia_move_0000004d_1_1', 1, '{5}')").await.unwrap();
+    let source = owner.store.move_end(stamp().cluster, MoveId::new(1), vec![SLOT]).await.unwrap();
+    let positions = source.positions(&[SLOT]).await.unwrap();
+    owner.lane.append(&owner.batch([2])).await.unwrap();
+    assert_eq!(source.changed_since(&positions).await.unwrap().len(), 3, "a conversation, its members, its events");
+    eventually("nothing to be new", async || {
         let positions = source.positions(&[SLOT]).await.unwrap();
-        owner.lane.append(&owner.batch([2])).await.unwrap();
-        assert_eq!(source.changed_since(&positions).await.unwrap().len(), 3, "a conversation, its members, its events");
-        eventually("nothing to be new", async || {
-            let positions = source.positions(&[SLOT]).await.unwrap();
-            source.changed_since(&positions).await.unwrap().is_empty().then_some(())
-        })
-        .await;
-        source.delete_rows(SLOT).await.unwrap();
-        assert_eq!(text(&sql, "SELECT count(*) FROM member").await, "2", "the slot was not given up");
-        source.unpublish().await.unwrap();
-        owner.lane.append(&owner.batch([3])).await.unwrap();
-        assert_eq!(text(&sql, "SELECT count(*) FROM changed_unit").await, "0");
-    }
+        source.changed_since(&positions).await.unwrap().is_empty().then_some(())
+    })
+    .await;
+    source.delete_rows(SLOT).await.unwrap();
+    assert_eq!(text(&sql, "SELECT count(*) FROM member").await, "2", "the slot was not given up");
+    source.unpublish().await.unwrap();
+    owner.lane.append(&owner.batch([3])).await.unwrap();
+    assert_eq!(text(&sql, "SELECT count(*) FROM changed_unit").await, "0");
 }
 
 /// How many conversations are found, in how many pages.
@@ -85,7 +53,7 @@ async fn found(owner: &Owner, user: UserId) -> (usize, usize) {
 #[tokio::test]
 async fn members_and_other_senders_are_found_without_looking_at_every_conversation() {
     let cluster = Cluster::builder().start_servers().await;
-    let (mut owner, sql) = (Owner::in_layout(&cluster, Layout::Shared).await, cluster.sql(1).await);
+    let (mut owner, sql) = (Owner::take(&cluster, writer(1, 1), 1).await, cluster.sql(1).await);
     owner.lane.append(&owner.batch([1])).await.unwrap();
     let mut by_outsider = NewEvent { is_by_outsider: true, ..event(2) };
     by_outsider.record.sender = OUTSIDER;
@@ -99,8 +67,6 @@ async fn members_and_other_senders_are_found_without_looking_at_every_conversati
 
     // Remove the index, as in a slot that was moved or written by an earlier release.
     sql.batch_execute("TRUNCATE involvement, involvement_cursor").await.unwrap();
-    assert_eq!(of_all().await, [(1, 3); 3], "older nodes may still write");
-    owner.store.record(stamp().cluster, LEVEL, None).await.unwrap();
     assert_eq!(of_all().await, [(1, 3), (1, 1), (1, 1)]);
     assert_eq!(found(&owner, OUTSIDER).await, (1, 1));
 }
@@ -108,9 +74,9 @@ async fn members_and_other_senders_are_found_without_looking_at_every_conversati
 #[tokio::test]
 async fn a_migration_that_waits_too_long_for_a_lock_can_be_tried_again() {
     let cluster = Cluster::builder().start_servers().await;
-    let (owner, sql) = (Owner::in_layout(&cluster, Layout::Shared).await, cluster.sql(1).await);
+    let (owner, sql) = (Owner::take(&cluster, writer(1, 1), 1).await, cluster.sql(1).await);
     sql.batch_execute("DELETE FROM tertulia_schema_history WHERE version >= 34").await.unwrap();
-    let prepare = async || owner.store.prepare(stamp(), Layout::Shared).await;
+    let prepare = async || owner.store.prepare(stamp()).await;
     assert!(matches!(prepare().await, Err(StoreError::Migration(_))), "its column exists");
 
     sql.batch_execute("ALTER TABLE key_device DROP COLUMN sign_in").await.unwrap();

@@ -4,9 +4,9 @@ use std::assert_matches;
 
 use futures_util::{FutureExt as _, future::try_join_all};
 use tertulia_node::store::{
-    BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
-    PagePlan, ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile,
-    WatchPair, Writer, WrittenNotice,
+    BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, MailboxHead, NameFrom, NoticeBatch, PagePlan,
+    ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, WatchPair, Writer,
+    WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
@@ -33,7 +33,7 @@ pub async fn owner(cluster: &Cluster) -> (Store, LaneConnection) {
 
 pub async fn own(store: Store) -> (Store, LaneConnection) {
     let slots = SlotCount::try_from(16).expect("a power of two");
-    store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared).await.expect("the store is ours");
+    store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
     let mut lane = LaneConnection::new(store.clone(), LaneId::FOLD);
     lane.reopen().await.expect("the lane opens");
     assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);

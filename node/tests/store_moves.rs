@@ -2,7 +2,7 @@
 
 use std::assert_matches;
 
-use tertulia_node::store::{Layout, Store, StoreError};
+use tertulia_node::store::{Store, StoreError};
 use tertulia_shard_map::{Epoch, MoveId, StoreId};
 use tertulia_test_support::Cluster;
 
@@ -13,7 +13,7 @@ async fn a_superseded_or_closed_move_cannot_change_the_target_store() {
     let cluster = Cluster::builder().start_servers().await;
     let source = Owner::take(&cluster, writer(1, 1), 1).await;
     let target = Store::new(StoreId::new(2), &cluster.dsn(2), writer(1, 1), 2).expect("a sound DSN");
-    target.prepare(stamp(), Layout::Shared).await.expect("the store is ours");
+    target.prepare(stamp()).await.expect("the store is ours");
     let end = async |id| {
         target.move_end(stamp().cluster, MoveId::new(id), vec![SLOT, OTHER_SLOT]).await.expect("it connects")
     };

@@ -208,12 +208,6 @@ reaches_all() {
     http_ok "${ADDRESS[$1]}" /health/ready '"warnings":[]'
 }
 
-# Whether the cluster has all features of its processes, which takes a new one a few seconds. cluster.level_max may hold it back.
-level_has_risen() {
-    if [[ -n ${TERTULIA__CLUSTER__LEVEL_MAX:-} ]] || grep -q '^[^#]*level_max' "$CONFIG"; then return; fi
-    ctl status | awk '$1 == "level" { cluster = $2 + 0 } $1 ~ /^node-/ { node = $3 } END { exit cluster != node }'
-}
-
 # Whether every node has its share of slots again. Pending moves between stores are ignored: only an operator starts those.
 is_settled() { [[ $(ctl plan 2>/dev/null) =~ "every slot is where it should be"|" 0 to change owner" ]]; }
 

@@ -24,9 +24,9 @@ NEEDS=(
     'node_tools client/typescript' ' (clients|releases|suites|app::direct::rooms::typescript|edge::polling|encryption::lives)::'
     'node_tools backend/node' ' web::(rooms|other_browsers)::| web::elements::an_agent'
     'node_tools web' ' suites::the_web_pages| web::elements::the_gallery'
-    'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
+    'sqlite' ' suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
-    'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
+    'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)| releases::old_data::.*a_browser'
     'firefox' ' web::other_browsers::.*firefox'
     'webkit' ' web::other_browsers::.*webkit'
     'current_bundle' ' web::(app_rules|desk|elements|other_browsers|page|rooms)::'
@@ -59,7 +59,7 @@ NEEDS=(
     'faults network' ' faults::chaos::|::harness .*datagrams'
     'faults hosts' ' operations::joining::'
     'patroni' ' faults::failover::'
-    'release' ' releases::(old_clients::.*terminal|upgrade::)| web::console::.*last_release'
+    'release' ' releases::(old_clients::.*terminal|upgrade::)| web::console::.*last_release| operations::joining::pooler::stores_behind'
 )
 
 # The everyday suite's needs that do not depend on our build. They are installed during the build, before the tests can

@@ -57,7 +57,7 @@ pub enum Change {
         slots: SlotCount,
         stores: Vec<NewStore>,
         nodes: Vec<NewNode>,
-        /// Set when adopting the stores of a cluster that lost its nodes. Since level 1.
+        /// Stored entries may lack it, and then begin at level 0.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         inherited: Option<Inherited>,
     },
@@ -129,14 +129,13 @@ pub enum Change {
         to: Level,
     },
     /// A store lost its newest commits, for example because a lagging standby was promoted. Owners take their slots
-    /// over again, and clients must sync from the start. Since level 1.
+    /// over again, and clients must sync from the start.
     GoBack {
         /// The value that the proposer saw, because several nodes may report the same loss.
         known: Rev,
         /// Higher than any rev ever sent to a client: see [`ShardMap::client_rev`].
         revs_from: Rev,
     },
-    /// Since level 11.
     Topology(Box<TopologyChange>),
 }
 
@@ -146,16 +145,16 @@ impl From<TopologyChange> for Change {
     }
 }
 
-/// What a cluster begins with beside its members: the state of adopted stores, or a topology.
+/// What a cluster begins with beside its members: its level, the state of adopted stores, and a topology.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inherited {
     pub slots: Vec<HeldSlot>,
     /// Higher than any rev ever sent to a client: see [`ShardMap::client_rev`].
     pub revs_from: Rev,
-    /// The level at which the cluster starts. Only nodes that support level 7 read it.
+    /// The level at which the cluster starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<Level>,
-    /// Since level 11, and only with `level`.
+    /// Only with `level`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topology: Option<Box<Topology>>,
 }

@@ -225,12 +225,6 @@ impl ShardMap {
         self.level
     }
 
-    /// The map for processes of a release without levels.
-    #[must_use]
-    pub fn without_level(&self) -> Self {
-        Self { level: Level::ZERO, revs_from: Rev::ZERO, topology: Topology::default(), ..self.clone() }
-    }
-
     /// The offset that [`Self::client_rev`] adds.
     pub fn revs_from(&self) -> Rev {
         self.revs_from

@@ -772,7 +772,7 @@ export type ScheduledMessage = {
     failed?: string;
     /** The message, in a form that can be scheduled again. */
     message: SendMessage;
-    /** The message's `media`, which clients of 0.3.0 would refuse inside it. Put it back to schedule the message again. */
+    /** The message's `media`. Put it back into `message` to schedule the message again. */
     media?: (Media | null)[];
     /** The message's `link`. Put it back into `message` to schedule the message again. */
     link?: Link;
@@ -1021,15 +1021,15 @@ export type Welcome = {
     /** The number of slots, for `history:batch`. */
     slots?: number;
     limits: SessionLimits;
-    /** The time until the token expires. A router that omits it has no `session:renew`. */
+    /** The time until the token expires. */
     token_expires_in_ms?: number;
     /** `false` if only the back end opens direct conversations; otherwise absent. */
     users_open_direct?: boolean;
     /** `false` if only the back end creates groups; otherwise absent. */
     users_create_groups?: boolean;
-    /** The cluster's level when the session began. A server refuses fields and commands that it does not know, so use those of level 8 only from 8 on. Servers up to 0.2.0 omit it. */
+    /** The cluster's level when the session began. A server refuses fields and commands of a higher level. */
     level?: number;
-    /** What the server accepts as attachments. Absent if it stores none, and up to 0.3.0. */
+    /** What the server accepts as attachments. Absent if it stores none. */
     uploads?: UploadRules;
     /** `false` if only the back end creates groups with the setting `encrypted`; otherwise absent. */
     users_require_encryption?: boolean;

@@ -132,7 +132,7 @@ fn value_length(text: &str) -> usize {
 }
 
 fn plain(value: &str) -> String {
-    let value = value.strip_prefix('\'').map_or(value, |value| value.strip_suffix('\'').unwrap_or(value));
+    let value = value.strip_prefix('\'').map_or(value, |value| value.trim_suffix('\''));
     let (mut text, mut is_escaped) = (String::new(), false);
     for character in value.chars() {
         if character == '\\' && !is_escaped {

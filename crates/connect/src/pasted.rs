@@ -34,7 +34,7 @@ fn normalise_line(text: &str) -> String {
 }
 
 fn unquoted(text: &str) -> &str {
-    ['\'', '"'].iter().find_map(|quote| text.trim().strip_prefix(*quote)?.strip_suffix(*quote)).unwrap_or(text)
+    ['\'', '"'].iter().find_map(|quote| text.trim().strip_circumfix(*quote, *quote)).unwrap_or(text)
 }
 
 fn url(text: &str) -> Option<String> {

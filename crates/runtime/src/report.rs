@@ -25,8 +25,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 86_400);
 
-/// Sends the report on each new connection to a node. `nodes` is called again after each of the `changes`, and is empty
-/// while the cluster's level has no reports. Never returns.
+/// Sends the report on each new connection to a node. `nodes` is called again after each of the `changes`.
+/// Never returns.
 pub async fn keep_reporting<T>(
     report: ProcessReport,
     nodes: impl Fn() -> Vec<Client>,

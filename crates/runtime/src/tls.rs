@@ -189,7 +189,7 @@ impl Identity {
     /// The QUIC configuration for outgoing connections. The expected peer is named when connecting.
     pub(crate) fn client_config(&self) -> Result<Arc<QuicClientConfig>, TlsError> {
         let mut config = self.connecting()?;
-        config.alpn_protocols = ALPN.iter().map(|name| name.to_vec()).collect();
+        config.alpn_protocols = vec![ALPN.to_vec()];
         Ok(Arc::new(config.try_into()?))
     }
 
@@ -207,7 +207,7 @@ impl Identity {
     /// that want to join.
     pub(crate) fn server_config(&self) -> Result<Arc<QuicServerConfig>, TlsError> {
         let mut config = self.keys.accepting(self.has_issuer)?;
-        config.alpn_protocols = ALPN.iter().chain([&join::ALPN]).map(|name| name.to_vec()).collect();
+        config.alpn_protocols = vec![ALPN.to_vec(), join::ALPN.to_vec()];
         Ok(Arc::new(config.try_into()?))
     }
 

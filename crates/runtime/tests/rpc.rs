@@ -79,7 +79,7 @@ async fn ten_thousand_calls_at_once_arrive_in_the_order_of_their_start() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
+    client.call(support::introduction(), LONG_TIMEOUT).await.unwrap();
     let started = Instant::now();
     let mut calls = Vec::new();
     for number in 0..CALLS {
@@ -106,7 +106,7 @@ async fn an_unanswered_call_times_out_without_affecting_later_calls() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
+    client.call(support::introduction(), LONG_TIMEOUT).await.unwrap();
     let started = Instant::now();
     let late = client.call(support::HELD, CallOptions::within(Duration::from_millis(100))).await;
     assert_eq!(late, Err(CallError::Deadline));
@@ -122,7 +122,7 @@ async fn calls_beyond_the_bound_fail_at_once() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
+    client.call(support::introduction(), LONG_TIMEOUT).await.unwrap();
     let mut held = Vec::new();
     let refused = loop {
         let mut call = Box::pin(client.call(support::HELD, LONG_TIMEOUT));
@@ -191,7 +191,7 @@ async fn calls_in_flight_fail_promptly_when_the_peer_ends() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
+    client.call(support::introduction(), LONG_TIMEOUT).await.unwrap();
     let calls: Vec<_> = (0..100)
         .map(|_| {
             let client = client.clone();
@@ -215,7 +215,7 @@ async fn a_stopping_peer_answers_what_it_has_accepted() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
+    client.call(support::introduction(), LONG_TIMEOUT).await.unwrap();
     let call = tokio::spawn({
         let client = client.clone();
         async move { client.call(support::HELD, LONG_TIMEOUT).await }
@@ -272,7 +272,7 @@ async fn the_certificate_of_another_authority_is_refused_on_both_sides() {
     let client = stranger.client_of(&node, Class::Data);
     assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
     // The caller trusts the node, but shows a certificate that the node does not trust: the handshake of TLS succeeds for
-    // the caller, the ping does not.
+    // the caller, the introduction does not.
     let forged = tempfile::tempdir().unwrap();
     for file in ["router-1.pem", "router-1.key"] {
         std::fs::copy(theirs.dir().join(file), forged.path().join(file)).unwrap();

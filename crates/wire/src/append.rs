@@ -13,7 +13,6 @@ pub use self::open_direct::{OPENED, OpenDirect};
 pub use self::people::Person;
 use crate::{
     Open,
-    level::SAFETY,
     settings::{HistoryAccess, SettingsChange},
 };
 
@@ -67,9 +66,15 @@ impl Append {
         self.facts.get().filter(|facts| !facts.on_behalf && self.authority == Authority::Member)?.seen_seq
     }
 
-    /// Records moderation's decision, and raises the cluster level that the append needs.
+    /// The lowest cluster level that accepts it.
+    pub fn level(&self) -> Level {
+        let of_settings = self.first_settings().map_or(Level::ZERO, SettingsChange::level);
+        self.action.level().max(of_settings).max(self.facts.get().map_or(Level::ZERO, |facts| facts.level))
+    }
+
+    /// Records moderation's decision.
     pub fn moderate(&mut self, treatment: Treatment) {
-        self.facts.change(|facts| (facts.treatment, facts.level) = (Some(treatment), facts.level.max(SAFETY)));
+        self.facts.change(|facts| facts.treatment = Some(treatment));
     }
 
     pub fn withdrawal(&self) -> Option<Withdrawal> {
@@ -96,7 +101,6 @@ impl Append {
             let written = std::mem::replace(body, masked);
             self.facts.change(|facts| {
                 facts.written.get_or_insert(written);
-                facts.level = facts.level.max(SAFETY);
             });
         }
     }
@@ -111,7 +115,7 @@ impl Append {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AppendFacts {
-    /// The lowest cluster level that supports the body and these fields.
+    /// The [level](crate::MessageBody::level) of a message's body.
     pub level: Level,
     /// The first message of the thread that this one replies in.
     pub thread: Option<EventId>,
@@ -119,13 +123,13 @@ pub struct AppendFacts {
     /// Users who do not allow the sender to add them, or are strangers to the sender. The list may differ between
     /// attempts, so it is ignored when a retry is compared with the original.
     pub unwilling: Vec<UserId>,
-    /// Moderation's decision. Like `written`, it may differ between attempts, and needs level 5.
+    /// Moderation's decision. Like `written`, it may differ between attempts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub treatment: Option<Treatment>,
     /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub written: Option<Bytes>,
-    /// For an edit, a deletion, a reaction or joining: the accounts that were merged into the sender's. Since level 6.
+    /// For an edit, a deletion, a reaction or joining: the accounts that were merged into the sender's.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
     /// For joining: the creator of the invitation is disabled or under a sanction.
@@ -134,30 +138,30 @@ pub struct AppendFacts {
     /// For a held message that a moderator has released: when its sender wrote it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub held_at_ms: Option<i64>,
-    /// The server acts in the sender's name. The owner sets it, since level 7.
+    /// The server acts in the sender's name. The owner sets it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub on_behalf: bool,
-    /// The message gets no `message_no`, and so never counts as unread. Since level 8.
+    /// The message gets no `message_no`, and so never counts as unread.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub silent: bool,
     /// Makes the send conditional: it is committed only if the conversation's latest message has this number. Ignored
-    /// when a retry is compared with the original. Since level 8.
+    /// when a retry is compared with the original.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_last_message_no: Option<MessageNo>,
-    /// The settings that a group begins with. Since level 8.
+    /// The settings that a group begins with.
     #[serde(skip_serializing_if = "Open::is_empty")]
     pub settings: Open<SettingsChange>,
-    /// The last event that the sender has seen. Ignored when a retry is compared with the original. Since level 18.
+    /// The last event that the sender has seen. Ignored when a retry is compared with the original.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
     /// The profiles of [`Append::named_users`], where they exist, and of all users that the owner has asked for. `None`
     /// if they were not looked up. Ignored when a retry is compared with the original.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub people: Option<Vec<Person>>,
-    /// For a ban: only the back end can lift it. Since level 18.
+    /// For a ban: only the back end can lift it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub locks_ban: bool,
-    /// For removing a reaction: the user who added it, if that is not the sender. Since level 19.
+    /// For removing a reaction: the user who added it, if that is not the sender.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reaction_of: Option<UserId>,
     /// For removing a reaction: the reason, if the user who added it did not ask for the removal.

@@ -108,7 +108,6 @@ impl Grants {
     }
 }
 
-#[cfg(feature = "v0_5")]
 pub(crate) mod settings {
     use super::RATE_DEFAULT;
     use crate::{checks::bad, errors::ErrorReply};

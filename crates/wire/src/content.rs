@@ -5,7 +5,6 @@
 mod answer;
 mod media;
 mod parts;
-#[cfg(feature = "v0_6")]
 mod place;
 
 use serde::{Deserialize, Serialize};
@@ -24,7 +23,7 @@ use crate::{
     Custom,
     checks::{bad, check_custom},
     errors::ErrorReply,
-    level::{APP_DATA, MEDIA, MOBILE, OPEN_FIELDS},
+    level::OLDEST,
     limits::MENTIONS_MAX,
 };
 
@@ -33,7 +32,7 @@ use crate::{
 /// The `converted` fields have another shape in a [`MessageBody`]. The `stored` ones go there as they are, and read
 ///
 /// ```text
-/// name: Type = "its stored key", since its level[, in "the feature of its release"][, checked by a function];
+/// name: Type = "its stored key"[, since LEVEL][, checked by a function];
 /// ```
 ///
 /// Types are named by their paths, because the fields are used in several modules. Stored keys and their order never change.
@@ -62,27 +61,27 @@ macro_rules! content_fields {
             }
             stored {
                 /// Up to 50 users to notify.
-                mentions: Vec<tertulia_shard_map::UserId> = "m", since Level::ZERO, checked by check_mentions;
+                mentions: Vec<tertulia_shard_map::UserId> = "m", checked by check_mentions;
                 /// Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`.
-                mentions_all: bool = "l", since OPEN_FIELDS;
+                mentions_all: bool = "l";
                 /// The sender and time of the original. The server does not check them.
-                forwarded_from: Option<crate::content::ForwardedFrom> = "f", since OPEN_FIELDS;
+                forwarded_from: Option<crate::content::ForwardedFrom> = "f";
                 /// The app's own data, stored and delivered unchanged.
-                custom: Option<crate::Custom> = "x", since OPEN_FIELDS, checked by check_own_data;
+                custom: Option<crate::Custom> = "x", checked by check_own_data;
                 /// Data that only the app's back end can write. An edit without it keeps it.
-                app_data: Option<crate::Custom> = "d", since APP_DATA, in "v0_4", checked by check_own_data;
+                app_data: Option<crate::Custom> = "d", checked by check_own_data;
                 /// For each attachment, what a player needs to know about it, or null. Not with `ciphertext`.
-                media: Vec<Option<crate::content::Media>> = "v", since MEDIA, in "v0_4";
+                media: Vec<Option<crate::content::Media>> = "v";
                 /// A card for a link. The server never fetches the page. Not with `ciphertext`.
-                link: Option<Box<crate::content::Link>> = "u", since MEDIA, in "v0_4";
+                link: Option<Box<crate::content::Link>> = "u";
                 /// Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it.
-                locked: bool = "k", since crate::level::APP_OWNERSHIP, in "v0_5";
+                locked: bool = "k";
                 /// Whether `content` is full Markdown, as a model writes it. Only the back end sets it.
-                markdown: bool = "w", since crate::level::ANSWERS, in "v0_5";
+                markdown: bool = "w";
                 /// An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them.
-                parts: Option<String> = "j", since crate::level::ANSWERS, in "v0_5";
+                parts: Option<String> = "j";
                 /// Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`.
-                answer: Option<Box<crate::content::AnswerInfo>> = "n", since crate::level::ANSWERS, in "v0_5";
+                answer: Option<Box<crate::content::AnswerInfo>> = "n";
             }
         }
     };
@@ -135,12 +134,12 @@ macro_rules! payload {
             pub struct $name:ident {
                 $( $(#[$($first_attribute:tt)*])* $first:ident: $first_type:ty, )*
                 ..content,
-                $( $(#[doc = $last_doc:tt])* $last:ident: $last_type:ty $(= in $last_api:literal)?, )*
+                $( $(#[doc = $last_doc:tt])* $last:ident: $last_type:ty, )*
             }
         }
         converted { $( $(#[doc = $converted_doc:tt])* $converted:ident: $converted_type:ty; )* }
         stored { $(
-            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt, since $level:expr $(, in $api:literal)? $(, checked by $check:path)?;
+            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt $(, since $level:expr)? $(, checked by $check:path)?;
         )* }
     ) => {
         $(#[$($attribute)*])*
@@ -152,12 +151,12 @@ macro_rules! payload {
                 pub $converted: $converted_type,
             )*
             $(
-                $(#[doc = $doc])* $(#[cfg(feature = $api)])?
+                $(#[doc = $doc])*
                 #[serde(default, skip_serializing_if = "crate::content::is_default")]
                 pub $field: $type,
             )*
             $(
-                $(#[doc = $last_doc])* $(#[cfg(feature = $last_api)])?
+                $(#[doc = $last_doc])*
                 #[serde(default, skip_serializing_if = "crate::content::is_default")]
                 pub $last: $last_type,
             )*
@@ -169,8 +168,8 @@ macro_rules! payload {
                 Self {
                     $( $first, )*
                     $( $converted: Default::default(), )*
-                    $( $(#[cfg(feature = $api)])? $field: Default::default(), )*
-                    $( $(#[cfg(feature = $last_api)])? $last: Default::default(), )*
+                    $( $field: Default::default(), )*
+                    $( $last: Default::default(), )*
                 }
             }
         }
@@ -178,13 +177,13 @@ macro_rules! payload {
         impl $crate::content::HasContent for $name {
             fn swap_content(&mut self, other: &mut $crate::content::MessageContent) {
                 $( std::mem::swap(&mut self.$converted, &mut other.$converted); )*
-                $( $(#[cfg(feature = $api)])? std::mem::swap(&mut self.$field, &mut other.$field); )*
+                $( std::mem::swap(&mut self.$field, &mut other.$field); )*
             }
 
             fn to_content(&self) -> $crate::content::MessageContent {
                 let mut content = $crate::content::MessageContent::default();
                 $( content.$converted.clone_from(&self.$converted); )*
-                $( $(#[cfg(feature = $api)])? content.$field.clone_from(&self.$field); )*
+                $( content.$field.clone_from(&self.$field); )*
                 content
             }
         }
@@ -192,13 +191,13 @@ macro_rules! payload {
 }
 pub(crate) use payload;
 
-/// Defines the content alone, as clients see it and as it is stored. Neither depends on a feature.
+/// Defines the content alone, as clients see it and as it is stored.
 macro_rules! content_and_body {
     (
         {}
         converted { $( $(#[doc = $converted_doc:tt])* $converted:ident: $converted_type:ty; )* }
         stored { $(
-            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt, since $level:expr $(, in $api:literal)? $(, checked by $check:path)?;
+            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt $(, since $level:expr)? $(, checked by $check:path)?;
         )* }
     ) => {
         /// What a message says: `content`, or the five fields of an encrypted one, or attachments alone.
@@ -225,13 +224,12 @@ macro_rules! content_and_body {
         }
 
         impl MessageBody {
-            /// The lowest level whose routers can show all its fields.
+            /// The level for [`AppendFacts`](crate::cluster::AppendFacts): the lowest whose routers can show all its fields. It is
+            /// above zero for a message with [hints](crate::without_hints), which are left out of the stored hash only if
+            /// the append has facts.
             pub fn level(&self) -> Level {
-                let mut level = if self.has_placeholders() { MOBILE } else { Level::ZERO };
-                $( if !is_default(&self.$field) {
-                    level = level.max($level);
-                } )*
-                level
+                let levels = [self.has_hints().then_some(OLDEST), $($( (!is_default(&self.$field)).then_some($level), )?)*];
+                levels.into_iter().flatten().max().unwrap_or_default()
             }
 
             pub(crate) fn swap_stored(&mut self, content: &mut MessageContent) {
@@ -261,6 +259,10 @@ impl MessageBody {
 
     pub fn has_placeholders(&self) -> bool {
         self.attachments.iter().any(|file| file.placeholder.is_some())
+    }
+
+    pub(crate) fn has_hints(&self) -> bool {
+        self.has_placeholders() || !self.media.is_empty() || self.link.is_some() || self.markdown
     }
 
     /// The attachments that are shown by themselves: neither a video's thumbnail nor the card's picture.

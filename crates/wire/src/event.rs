@@ -31,7 +31,7 @@ pub enum EventKind {
     Left,
     /// Body: a [`GroupBody`] with the member and the new role.
     RoleChanged,
-    /// A conversation's own fields changed. Body: a [`GroupBody`] with its settings as they are now. Since level 2.
+    /// A conversation's own fields changed. Body: a [`GroupBody`] with its settings as they are now.
     Updated,
     /// A kind from a later release. It has a position in the log, and is stored and delivered unchanged.
     Later(LaterKind),
@@ -129,22 +129,22 @@ pub struct Since {
     pub deleted_at_ms: Option<i64>,
     /// In order of the emoji.
     pub reactions: Vec<ReactionCount>,
-    /// For a thread's first message: its replies. Since level 2.
+    /// For a thread's first message: its replies.
     #[serde(default)]
     pub replies: Option<Replies>,
-    /// For a disappearing message and its edits. Since level 5.
+    /// For a disappearing message and its edits.
     #[serde(default)]
     pub timer: Option<Timer>,
-    /// For an event of any kind that the server made in its sender's name. Since level 7.
+    /// For an event of any kind that the server made in its sender's name.
     #[serde(default)]
     pub on_behalf: bool,
-    /// For a message that has taken no `message_no`. Since level 8.
+    /// For a message that has taken no `message_no`.
     #[serde(default)]
     pub silent: bool,
-    /// For an event whose sender had not seen all messages before it. Since level 18.
+    /// For an event whose sender had not seen all messages before it.
     #[serde(default)]
     pub keeps_unread: bool,
-    /// For a poll whose counts are its result. Since level 19.
+    /// For a poll whose counts are its result.
     #[serde(default)]
     pub poll: Option<PollState>,
 }

@@ -4,16 +4,16 @@
 /// releases. In the *change*, every field is optional and an unknown one is refused. A field is written as
 ///
 /// ```text
-/// name: Type = its default, since its level[, in "the feature of its release"][, checked by a function]
+/// name: Type = its default[, since LEVEL][, checked by a function]
 ///     [, described as its schema in a change][, omitted if "a function"];
 /// ```
 ///
 /// Fields that no client sets directly go between the braces of the state.
 macro_rules! fields {
     (
-        $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)? $(= in $own_api:literal)?, )* }
+        $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)?, )* }
         $(#[doc = $change_doc:tt])* change $change:ident at $path:literal;
-        $( $(#[doc = $doc:tt])* $name:ident: $type:ident $(<$element:ident>)? = $default:expr, since $level:expr $(, in $api:literal)?
+        $( $(#[doc = $doc:tt])* $name:ident: $type:ident $(<$element:ident>)? = $default:expr $(, since $level:expr)?
             $(, checked by $check:path)? $(, described as $schema:ident)? $(, omitted if $is_unset:tt)?; )*
     ) => {
         $(#[doc = $state_doc])*
@@ -21,9 +21,9 @@ macro_rules! fields {
         #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
         #[serde(default)]
         pub struct $state {
-            $( $(#[$($own_attribute)*])* $(#[cfg(feature = $own_api)])? pub $own: $own_type $(<$item>)?, )*
+            $( $(#[$($own_attribute)*])* pub $own: $own_type $(<$item>)?, )*
             $(
-                $(#[doc = $doc])* $(#[cfg(feature = $api)])? $(#[serde(skip_serializing_if = $is_unset)])?
+                $(#[doc = $doc])* $(#[serde(skip_serializing_if = $is_unset)])?
                 pub $name: $type $(<$element>)?,
             )*
         }
@@ -31,8 +31,8 @@ macro_rules! fields {
         impl Default for $state {
             fn default() -> Self {
                 Self {
-                    $( $(#[cfg(feature = $own_api)])? $own: Default::default(), )*
-                    $( $(#[cfg(feature = $api)])? $name: $default, )*
+                    $( $own: Default::default(), )*
+                    $( $name: $default, )*
                 }
             }
         }
@@ -43,7 +43,7 @@ macro_rules! fields {
         #[serde(deny_unknown_fields)]
         pub struct $change {
             $(
-                $(#[doc = $doc])* $(#[cfg(feature = $api)])?
+                $(#[doc = $doc])*
                 $(#[cfg_attr(feature = "openapi", schema(value_type = Option<$schema>))])?
                 #[serde(skip_serializing_if = "Option::is_none")]
                 pub $name: Option<$type $(<$element>)?>,
@@ -57,21 +57,21 @@ macro_rules! fields {
 
             /// The lowest cluster level that accepts this change.
             pub fn level(&self) -> tertulia_shard_map::Level {
-                let levels = [$( $(#[cfg(feature = $api)])? self.$name.is_some().then_some($level), )*];
-                levels.into_iter().flatten().max().unwrap_or_default()
+                let levels: &[Option<_>] = &[$($( self.$name.is_some().then_some($level), )?)*];
+                levels.iter().flatten().max().copied().unwrap_or_default()
             }
 
             pub fn validate(&self) -> Result<(), $crate::errors::ErrorReply> {
-                $( $(#[cfg(feature = $api)])? { $( if let Some(value) = &self.$name {
+                $($( if let Some(value) = &self.$name {
                     $check(&concat!($path, stringify!($name)).replace("r#", ""), value)?;
-                } )? } )*
+                } )?)*
                 Ok(())
             }
 
             /// Applies the change, and returns the names of the fields whose values changed.
             pub fn apply(&self, state: &mut $state) -> Vec<&'static str> {
                 let mut changed = Vec::new();
-                $( $(#[cfg(feature = $api)])? if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
+                $( if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
                     state.$name.clone_from(value);
                     changed.push(stringify!($name).trim_start_matches("r#"));
                 } )*
@@ -81,7 +81,7 @@ macro_rules! fields {
             /// Merges an earlier change and this one into one.
             #[must_use]
             pub fn after(self, earlier: Self) -> Self {
-                Self { $( $(#[cfg(feature = $api)])? $name: self.$name.or(earlier.$name), )* }
+                Self { $( $name: self.$name.or(earlier.$name), )* }
             }
         }
     };

@@ -3,7 +3,7 @@
 //!
 //! Payloads never contain message content; a worker fetches that from the owners.
 
-use serde::{Deserialize, Serialize, Serializer, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, Seq, UserId};
 
 use crate::{
@@ -22,7 +22,7 @@ pub struct PushJob {
     pub seq: Seq,
     pub event: EventId,
     /// The message's trace. Absent if the job was rebuilt from the store.
-    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
 }
 
@@ -33,7 +33,7 @@ impl PushJob {
     }
 }
 
-/// The other jobs of the push queue. None decodes as a [`PushJob`], or the other way round. Since level 9.
+/// The other jobs of the push queue. None decodes as a [`PushJob`], or the other way round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeviceJob {
     Withdraw(WithdrawalJob),
@@ -143,7 +143,7 @@ pub enum WebhookJob {
         seq: Seq,
         event: EventId,
         /// The event's trace. Absent if the job was rebuilt from the store.
-        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
     },
     UserFirstSeen {
@@ -165,7 +165,7 @@ pub enum WebhookJob {
         event: EventId,
         reason: String,
         /// The event's trace. Absent if the job was rebuilt from the store.
-        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
     },
     /// A report was filed, or a message held.
@@ -187,14 +187,14 @@ pub enum WebhookJob {
         into: UserId,
         started_at_ms: i64,
     },
-    /// Any event but a new message. Since level 8.
+    /// Any event but a new message.
     Event {
         topic: Topic,
         conversation: ConversationId,
         seq: Seq,
         event: EventId,
         /// The event's trace. Absent if the job was rebuilt from the store.
-        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
     },
     MessageUnread {
@@ -203,7 +203,7 @@ pub enum WebhookJob {
         seq: Seq,
         event: EventId,
     },
-    /// What others see of a profile has changed. Since level 18.
+    /// What others see of a profile has changed.
     UserUpdated {
         user: UserId,
         /// Random, to tell the changes apart.
@@ -323,11 +323,6 @@ pub fn decode_job<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JobError> {
     }
 }
 
-/// Omits the trace's time, which workers of older releases cannot read.
-fn without_time<S: Serializer>(trace: &Option<Trace>, serializer: S) -> Result<S::Ok, S::Error> {
-    trace.map(Trace::without_time).serialize(serializer)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -366,15 +361,6 @@ mod tests {
         assert_eq!(&bytes[..8], b"\x01\x84\xa4user\xc4");
         assert!(bytes.windows(5).any(|it| it == b"\xa3seq\x03"));
         assert_eq!(decode_job(&bytes), Ok(zero), "one without a trace is a job too");
-
-        /// The job as workers of an older release decode it.
-        #[derive(Debug, PartialEq, Eq, Deserialize)]
-        struct Older {
-            user: UserId,
-            seq: Seq,
-        }
-        let traced = PushJob { trace: TraceId::new(5).map(Trace::from), ..zero };
-        assert_eq!(decode_job(&encode_job(&traced)), Ok(Older { user: zero.user, seq: zero.seq }));
     }
 
     #[test]

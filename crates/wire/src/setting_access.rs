@@ -53,7 +53,7 @@ macro_rules! settings {
         $(
             $(#[doc = $doc:tt])*
             #[set(groups: $groups:ident, direct: $direct:ident, scope: $scope:ident $(, direct_scope: $direct_scope:ident)?)]
-            $name:ident: $type:ident $(<$element:ident>)? = $default:expr, since $level:expr $(, in $api:literal)?
+            $name:ident: $type:ident $(<$element:ident>)? = $default:expr $(, since $level:expr)?
                 $(, checked by $check:path)? $(, omitted if $is_unset:tt)?;
         )*
     ) => {
@@ -61,13 +61,13 @@ macro_rules! settings {
             $(#[doc = $state_doc])* state $state $own
             $(#[doc = $change_doc])* change $change at $path;
             $(
-                $(#[doc = $doc])* $name: $type $(<$element>)? = $default, since $level $(, in $api)?
+                $(#[doc = $doc])* $name: $type $(<$element>)? = $default $(, since $level)?
                     $(, checked by $check)? $(, omitted if $is_unset)?;
             )*
         }
 
         impl Setting {
-            pub const ALL: &[Self] = &[$( $(#[cfg(feature = $api)])? Self {
+            pub const ALL: &[Self] = &[$( Self {
                 identifier: stringify!($name),
                 in_groups: Setter::$groups,
                 in_direct: Setter::$direct,
@@ -79,7 +79,7 @@ macro_rules! settings {
         impl $change {
             /// For each of [`Setting::ALL`], whether the change has it.
             const fn has_each(&self) -> [bool; Setting::ALL.len()] {
-                [$( $(#[cfg(feature = $api)])? self.$name.is_some(), )*]
+                [$( self.$name.is_some(), )*]
             }
 
             /// The settings that the change has.
@@ -91,7 +91,7 @@ macro_rules! settings {
         impl $state {
             /// The change that sets every setting to its value here.
             pub fn to_change(&self) -> $change {
-                $change { $( $(#[cfg(feature = $api)])? $name: Some(Clone::clone(&self.$name)), )* }
+                $change { $( $name: Some(Clone::clone(&self.$name)), )* }
             }
         }
     };

@@ -4,19 +4,16 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 
-#[cfg(feature = "v0_5")]
 use crate::audience::{
     AudienceRight, RATE_DEFAULT, RoomAudience,
     settings::{check_rate, is_default, is_default_rate},
 };
-#[cfg(feature = "v0_6")]
 use crate::reactions::AllowedReactions;
 use crate::{
     Custom,
     checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
     errors::ErrorReply,
     fields::fields,
-    level::{APP_RULES, OPEN_FIELDS, SAFETY},
     limits::{
         CLOSED_REASON_BYTES, CONVERSATION_TYPE_BYTES, DESCRIPTION_BYTES, INVITATION_CODE_BYTES,
         INVITATION_CODE_BYTES_MIN, SLOW_MODE_S_MAX,
@@ -50,144 +47,142 @@ settings! {
 
     /// The group's description: up to 2,048 bytes, which may have line breaks.
     #[set(groups: Members, direct: Nobody, scope: Conversations)]
-    description: String = String::new(), since OPEN_FIELDS, checked by check_description;
+    description: String = String::new(), checked by check_description;
     /// The picture: an http or https URL of up to 2,048 bytes; empty for none.
     #[set(groups: Members, direct: BackEnd, scope: Conversations, direct_scope: AppData)]
-    picture_url: String = String::new(), since OPEN_FIELDS, checked by check_url;
+    picture_url: String = String::new(), checked by check_url;
     /// The lowest role that may send and edit. `admin` makes an announcement group; members can still react.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    who_writes: RoleName = RoleName::Member, since OPEN_FIELDS;
+    who_writes: RoleName = RoleName::Member;
     /// The lowest role that may add and invite members.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    who_adds: RoleName = RoleName::Admin, since OPEN_FIELDS;
+    who_adds: RoleName = RoleName::Admin;
     /// The lowest role that may change the name, pins and settings.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    who_changes: RoleName = RoleName::Admin, since OPEN_FIELDS;
+    who_changes: RoleName = RoleName::Admin;
     /// The lowest role that may use `mentions_all`.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    who_mentions_all: RoleName = RoleName::Admin, since OPEN_FIELDS;
+    who_mentions_all: RoleName = RoleName::Admin;
     /// Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id
     /// is no secret.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    open: bool = false, since OPEN_FIELDS;
+    open: bool = false;
     /// The app's own data.
     #[set(groups: Members, direct: Members, scope: Conversations)]
-    custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+    custom: Custom = Custom::default(), checked by check_custom;
     /// New messages disappear after this many seconds, at most a year. 0: they stay.
     #[set(groups: Members, direct: Members, scope: Conversations)]
-    disappear_after_s: u32 = 0, since SAFETY, checked by check_after_s;
+    disappear_after_s: u32 = 0, checked by check_after_s;
     /// What starts the time of `disappear_after_s`. In a large group or a room it is always the sending.
     #[set(groups: Members, direct: Members, scope: Conversations)]
-    disappear_from: TimerStart = TimerStart::Sending, since SAFETY;
+    disappear_from: TimerStart = TimerStart::Sending;
     /// The server keeps events for this many days, at most 36,500. 0: as long as the cluster does.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    retention_days: u32 = 0, since SAFETY, checked by check_days;
+    retention_days: u32 = 0, checked by check_days;
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    retention_messages: u32 = 0, since SAFETY;
+    retention_messages: u32 = 0;
     /// What the conversation is to the app, such as `match` or `order`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
-    r#type: String = String::new(), since APP_RULES, checked by check_type;
+    r#type: String = String::new(), checked by check_type;
     /// Members of a closed conversation can only read.
     #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
-    closed: bool = false, since APP_RULES;
+    closed: bool = false;
     /// The text that members see while it is closed.
     #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
-    closed_reason: String = String::new(), since APP_RULES, checked by check_reason;
+    closed_reason: String = String::new(), checked by check_reason;
     /// The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets
     /// `rate_limited`.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    slow_mode_s: u32 = 0, since APP_RULES, checked by check_slow_mode;
+    slow_mode_s: u32 = 0, checked by check_slow_mode;
     /// What those who join from now on can read: the events since they joined, or all.
     #[set(groups: Admins, direct: Nobody, scope: Conversations)]
-    history: HistoryAccess = HistoryAccess::Joined, since APP_RULES;
+    history: HistoryAccess = HistoryAccess::Joined;
     /// What a direct conversation is about: one line of up to 128 bytes.
     #[set(groups: Nobody, direct: BackEnd, scope: AppData)]
-    title: String = String::new(), since crate::level::APP_DATA, in "v0_4", checked by check_title;
+    title: String = String::new(), checked by check_title;
     /// The back end's own data.
     #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
-    app_data: Custom = Custom::default(), since crate::level::APP_DATA, in "v0_4", checked by check_custom;
+    app_data: Custom = Custom::default(), checked by check_custom;
     /// Whether users can change no setting and no name. They can still pin.
     #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
-    locked: bool = false, since crate::level::APP_DATA, in "v0_4";
+    locked: bool = false;
     /// Whether lists leave the conversation out while it has no message.
     #[set(groups: BackEnd, direct: BackEnd, scope: AppData)]
-    hidden_until_message: bool = false, since crate::level::APP_DATA, in "v0_4";
+    hidden_until_message: bool = false;
     /// Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500
     /// members. A user who creates a group may set it too.
     #[set(groups: BackEnd, direct: BackEnd, scope: Encryption)]
-    encrypted: bool = false, since crate::level::REQUIRED_ENCRYPTION, in "v0_4";
+    encrypted: bool = false;
     /// The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Encryption)]
-    encryption: EncryptionPolicy = EncryptionPolicy::Unset, since crate::level::ENCRYPTION_POLICY, in "v0_5";
+    encryption: EncryptionPolicy = EncryptionPolicy::Unset;
     /// Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it
     /// off.
     #[set(groups: Members, direct: Members, scope: Encryption)]
-    encryption_on: bool = false, since crate::level::ENCRYPTION_POLICY, in "v0_5";
+    encryption_on: bool = false;
     /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot
     /// be turned off.
     #[set(groups: BackEnd, direct: Nobody, scope: Ownership)]
-    app_owned: bool = false, since crate::level::APP_OWNERSHIP, in "v0_5", omitted if "std::ops::Not::not";
+    app_owned: bool = false, omitted if "std::ops::Not::not";
     /// The team that the conversation belongs to: up to 128 bytes. By default it is that of the first user who is named.
     /// It is set only once.
     #[set(groups: BackEnd, direct: BackEnd, scope: Teams)]
-    team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
+    team: String = String::new(), checked by crate::teams::check_team,
         omitted if "String::is_empty";
     /// Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption:
     /// never`.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    audience: RoomAudience = RoomAudience::Nobody, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    audience: RoomAudience = RoomAudience::Nobody, omitted if "is_default";
     /// What the audience may do.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    audience_may: AudienceRight = AudienceRight::Read, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    audience_may: AudienceRight = AudienceRight::Read, omitted if "is_default";
     /// The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Votes do not
     /// count.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    audience_rate: u32 = RATE_DEFAULT, since crate::level::ROOMS, in "v0_5", checked by check_rate, omitted if "is_default_rate";
+    audience_rate: u32 = RATE_DEFAULT, checked by check_rate, omitted if "is_default_rate";
     /// Whether a room admits people without an account, by a token that names it.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    visitors: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    visitors: bool = false, omitted if "is_default";
     /// Whether a message makes its sender a follower of the room.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    writers_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    writers_follow: bool = false, omitted if "is_default";
     /// Whether a message makes followers of those whom it mentions, so that they are notified.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    mentioned_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    mentioned_follow: bool = false, omitted if "is_default";
     /// The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes
     /// it. An id of 26 zeros means nobody.
     #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
-    belongs_to: UserId = NOBODY, since crate::level::ANSWERS, in "v0_5", omitted if "is_nobody";
+    belongs_to: UserId = NOBODY, omitted if "is_nobody";
     /// The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    reactions: AllowedReactions = AllowedReactions::Any, since crate::level::COUNTS, in "v0_6", omitted if "is_default";
+    reactions: AllowedReactions = AllowedReactions::Any, omitted if "is_default";
     /// Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    reaction_list: Vec<String> = Vec::new(), since crate::level::COUNTS, in "v0_6", checked by check_reactions,
+    reaction_list: Vec<String> = Vec::new(), checked by check_reactions,
         omitted if "Vec::is_empty";
     /// Declares that the conversation belongs to no team. With `conversations.strict_teams` it needs this or a `team`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Teams)]
-    teamless: bool = false, since crate::level::GUESTS, in "v0_6", omitted if "is_default";
+    teamless: bool = false, omitted if "is_default";
     /// Lets the audience `users` react and write under `conversations.strict_teams`. Users of different teams then see
     /// each other's names.
     #[set(groups: BackEnd, direct: Nobody, scope: Teams)]
-    spans_teams: bool = false, since crate::level::GUESTS, in "v0_6", omitted if "is_default";
+    spans_teams: bool = false, omitted if "is_default";
     /// The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them.
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
-    room_set: String = String::new(), since crate::level::GUESTS, in "v0_6", checked by check_room_set,
+    room_set: String = String::new(), checked by check_room_set,
         omitted if "String::is_empty";
     /// Whether users can neither delete nor edit messages, nor set timers or retention. It turns a timer off. Erasure,
     /// retention and the back end still remove messages.
     #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
-    keeps_record: bool = false, since crate::level::GUESTS, in "v0_6", omitted if "is_default";
+    keeps_record: bool = false, omitted if "is_default";
 }
 
 /// The name of a set is in paths, as a team's is.
-#[cfg(feature = "v0_6")]
 fn check_room_set(field: &str, name: &str) -> Result<(), ErrorReply> {
     if name.is_empty() { Ok(()) } else { crate::teams::check_team(field, name) }
 }
 
-#[cfg(feature = "v0_6")]
 fn check_reactions(field: &str, list: &[String]) -> Result<(), ErrorReply> {
     use crate::limits::REACTIONS_PER_MESSAGE_MAX as MOST;
     if list.len() > MOST as usize {
@@ -196,10 +191,8 @@ fn check_reactions(field: &str, list: &[String]) -> Result<(), ErrorReply> {
     list.iter().try_for_each(|emoji| crate::checks::check_reaction(field, emoji))
 }
 
-#[cfg(feature = "v0_5")]
 const NOBODY: UserId = UserId::from_u128(0);
 
-#[cfg(feature = "v0_5")]
 fn is_nobody(user: &UserId) -> bool {
     *user == NOBODY
 }
@@ -255,13 +248,11 @@ pub enum HistoryAccess {
 }
 
 impl ConversationSettings {
-    #[cfg(feature = "v0_5")]
     pub fn is_room(&self) -> bool {
         self.audience != RoomAudience::Nobody
     }
 
     /// The user in `belongs_to`, if there is one.
-    #[cfg(feature = "v0_5")]
     pub fn data_subject(&self) -> Option<UserId> {
         Some(self.belongs_to).filter(|user| !is_nobody(user))
     }
@@ -276,11 +267,9 @@ impl ConversationSettings {
 
     /// The conversation's own policy, which takes precedence over the cluster's.
     pub const fn encryption_policy(&self) -> EncryptionPolicy {
-        #[cfg(feature = "v0_4")]
         if self.encrypted {
             return EncryptionPolicy::Required;
         }
-        #[cfg(feature = "v0_5")]
         if !self.encryption.is_unset() {
             return self.encryption;
         }
@@ -301,19 +290,16 @@ impl SettingsChange {
     }
 
     /// Whether it sets one of a room's settings.
-    #[cfg(feature = "v0_5")]
     pub const fn has_audience(&self) -> bool {
         sets!(self, Setting { scope: SettingScope::Rooms, .. })
     }
 
     /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`.
-    #[cfg(feature = "v0_4")]
     pub const fn has_app_data(&self) -> bool {
         sets!(self, Setting { scope: SettingScope::AppData, .. })
     }
 }
 
-#[cfg(feature = "v0_4")]
 fn check_title(field: &str, text: &str) -> Result<(), ErrorReply> {
     if text.is_empty() { Ok(()) } else { check_name(field, text) }
 }

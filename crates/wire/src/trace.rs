@@ -24,7 +24,7 @@ pub struct Trace {
     pub id: TraceId,
     /// The parent of the next step. It is present only if the trace is sampled.
     pub span: Option<SpanId>,
-    /// The Unix time at which a router received the command. Delivery latency counts from it. Since version 4.
+    /// The Unix time at which a router received the command. Delivery latency counts from it.
     pub received_at_ms: Option<NonZeroI64>,
 }
 
@@ -67,12 +67,6 @@ impl From<TraceId> for Trace {
 }
 
 impl Trace {
-    /// Drops the receive time, which older releases cannot read.
-    #[must_use]
-    pub const fn without_time(self) -> Self {
-        Self { received_at_ms: None, ..self }
-    }
-
     /// Formats the trace as a W3C `traceparent`. That requires a span id, so an unsampled trace derives one from its
     /// own id.
     pub fn traceparent(&self) -> String {
@@ -249,8 +243,8 @@ mod tests {
         let id: TraceId = ID.parse().unwrap();
         let timed = Trace { received_at_ms: NonZeroI64::new(1_800_000_000_000), ..Trace::from(id) };
         let sampled = Trace { span: SpanId::new(9), ..timed };
-        for (trace, bytes) in [(timed.without_time(), 16_u8), (timed, 22), (sampled.without_time(), 24), (sampled, 30)]
-        {
+        let untimed = |trace| Trace { received_at_ms: None, ..trace };
+        for (trace, bytes) in [(untimed(timed), 16_u8), (timed, 22), (untimed(sampled), 24), (sampled, 30)] {
             let encoded = rmp_serde::to_vec(&trace).unwrap();
             assert_eq!((encoded[0], encoded[1], encoded.len()), (0xc4, bytes, usize::from(bytes) + 2));
             assert_eq!(rmp_serde::from_slice::<Trace>(&encoded).unwrap(), trace);

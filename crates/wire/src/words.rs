@@ -3,7 +3,7 @@
 //! Word boundaries follow Unicode (UAX #29). In scripts without spaces each character is a word, and a query matches
 //! consecutive characters.
 //!
-//! The indexes of clients and stores hold the result, so a change here needs a new [`Folding`] and a migration of the
+//! The indexes of clients and stores hold the result, so a change here needs a new [`FOLDING`] and a migration of the
 //! clients' databases. `tertulia-client/text` does the same; both pass `client/vectors/folding.json`.
 
 use std::ops::Range;
@@ -12,12 +12,9 @@ use icu_properties::{
     CodePointMapData, CodePointSetData,
     props::{DefaultIgnorableCodePoint, GeneralCategory},
 };
-use tertulia_shard_map::Level;
 use unicase::UniCase;
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 use unicode_segmentation::UnicodeSegmentation;
-
-use crate::level::UNICODE_FOLDING;
 
 pub struct Word {
     /// Its byte range in the text.
@@ -26,55 +23,26 @@ pub struct Word {
     pub folded: String,
 }
 
-/// A version of the normalisation. Stores keep its number with their index.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Folding {
-    /// The normalisation of release 0.2.0, whose nodes share the index during an upgrade.
-    Lowercase = 1,
-    /// See [`fold`].
-    Unicode = 2,
-}
+/// The version of the normalisation. A store keeps it with its index, and rebuilds an index of another version.
+pub const FOLDING: i32 = 2;
 
-impl Folding {
-    /// The newest normalisation that all nodes support at this level.
-    pub fn at(level: Level) -> Self {
-        if level >= UNICODE_FOLDING { Self::Unicode } else { Self::Lowercase }
-    }
-
-    pub fn words(self, text: &str) -> impl Iterator<Item = Word> {
-        // To Unicode `can't` and `3.14` are a word each; people look for their parts too.
-        let parts = text.unicode_words().flat_map(move |word| word.split(move |letter| !self.is_of_word(letter)));
-        parts.filter(|part| !part.is_empty()).filter_map(move |part| {
-            let start = part.as_ptr() as usize - text.as_ptr() as usize;
-            let folded = match self {
-                Self::Lowercase => lowercase(part),
-                Self::Unicode => Some(fold(part)).filter(|folded| !folded.is_empty())?,
-            };
-            Some(Word { at: start..start + part.len(), folded })
-        })
-    }
-
-    /// The normalised text that an index stores.
-    pub fn folded(self, text: &str) -> String {
-        self.words(text).map(|word| word.folded).collect::<Vec<_>>().join(" ")
-    }
-
-    fn is_of_word(self, letter: char) -> bool {
-        match self {
-            Self::Lowercase => is_word_character(letter),
-            Self::Unicode => !is_apostrophe(letter) && (is_word_character(letter) || is_left_out(letter)),
-        }
-    }
-}
-
-/// [`Folding::words`] of the newest version.
 pub fn words(text: &str) -> impl Iterator<Item = Word> {
-    Folding::Unicode.words(text)
+    // To Unicode `can't` and `3.14` are a word each; people look for their parts too.
+    let parts = text.unicode_words().flat_map(|word| word.split(|letter| !is_of_word(letter)));
+    parts.filter_map(move |part| {
+        let start = part.as_ptr() as usize - text.as_ptr() as usize;
+        let folded = Some(fold(part)).filter(|folded| !folded.is_empty())?;
+        Some(Word { at: start..start + part.len(), folded })
+    })
 }
 
-/// [`Folding::folded`] of the newest version.
+/// The normalised text that an index stores.
 pub fn folded(text: &str) -> String {
-    Folding::Unicode.folded(text)
+    words(text).map(|word| word.folded).collect::<Vec<_>>().join(" ")
+}
+
+fn is_of_word(letter: char) -> bool {
+    !is_apostrophe(letter) && (is_word_character(letter) || is_left_out(letter))
 }
 
 /// Whether it is a letter, a digit, or a mark on one.
@@ -146,13 +114,6 @@ fn ascii_digit(letter: char) -> Option<char> {
     char::from_digit(digits_before as u32 % 10, 10)
 }
 
-fn lowercase(word: &str) -> String {
-    let plain = word.chars().flat_map(char::to_lowercase).nfkd().filter(|letter| {
-        !matches!(letter, '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{640}' | '\u{64b}'..='\u{655}' | '\u{670}')
-    });
-    plain.map(|letter| if letter == 'ς' { 'σ' } else { letter }).nfc().collect()
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
@@ -176,12 +137,6 @@ mod tests {
             let once = fold(&letter.to_string());
             assert_eq!(fold(&once), once, "{letter:?}");
         }
-    }
-
-    #[test]
-    fn text_folding_follows_the_older_rules_at_an_older_cluster_level() {
-        let at = |level| Folding::at(Level::new(level)).folded("Straße Łódź zu\u{ad}sammen");
-        assert_eq!([at(6), at(7)], ["straße łodz zu sammen", "strasse lodz zusammen"]);
     }
 
     #[test]

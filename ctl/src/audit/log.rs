@@ -8,7 +8,7 @@ use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     audit::{Act, AuditRead, AuditReply, Entry, Filter, Outcome, SLOT, Start},
     cluster::{
-        Call, CallReply, SAFETY,
+        Call, CallReply,
         call::{self, Request},
     },
 };
@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use crate::nodes::Nodes;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// Long enough for a failover, and for a new cluster to reach the level that has the audit log.
+/// Long enough for a failover.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -28,19 +28,9 @@ pub struct Log {
 
 impl Log {
     pub async fn connect(config: &Config) -> anyhow::Result<Self> {
-        let (nodes, started) = (Nodes::connect(config)?, Instant::now());
-        loop {
-            let map = nodes.newest_map().await?;
-            let level = map.level();
-            if level >= SAFETY {
-                return Ok(Self { nodes, map });
-            }
-            ensure!(
-                started.elapsed() < TIMEOUT,
-                "the cluster is at level {level}, and the audit log needs {SAFETY}: upgrade all its processes first"
-            );
-            sleep(PAUSE).await;
-        }
+        let nodes = Nodes::connect(config)?;
+        let map = nodes.newest_map().await?;
+        Ok(Self { nodes, map })
     }
 
     /// Gives `take` page after page, until it has enough or the log ends.

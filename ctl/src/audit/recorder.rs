@@ -10,7 +10,7 @@ use tertulia_runtime::{audit::stamp, config::Config, rpc::CallError};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     audit::{Act, Actor, Outcome},
-    cluster::{SAFETY, call},
+    cluster::call,
 };
 
 use crate::{
@@ -78,25 +78,22 @@ impl Recorder {
         }
     }
 
-    /// Returns whether a node accepted the entry. Also true if the nodes are too old to have an audit log.
+    /// Returns whether a node accepted the entry.
     async fn record(&self, outcome: Outcome) -> bool {
         let Some(nodes) = &self.nodes else { return false };
         let note = call::audit::Note(stamp(Act { outcome, ..self.act.clone() }));
         let status = async |node| Ok::<_, CallError>((node, nodes.ask(node, call::Status, CALL_TIMEOUT).await?));
-        let (mut statuses, mut is_too_old) = (nodes.ids().map(status).collect::<FuturesUnordered<_>>(), false);
+        let mut statuses: FuturesUnordered<_> = nodes.ids().map(status).collect();
         while let Some(answer) = statuses.next().await {
             let Ok((node, status)) = answer else { continue };
-            // A node lists its own level first. Skip nodes that are too old, or outside the cluster: they may never
-            // reach the log.
-            if status.levels.and_then(|it| it.processes.first().map(|own| own.level)).is_none_or(|own| own < SAFETY) {
-                is_too_old = true;
-            } else if status.raft_members.iter().any(|member| member.node == node)
+            // Skip nodes outside the cluster: they may never reach the log.
+            if status.raft_members.iter().any(|member| member.node == node)
                 && nodes.ask(node, note.clone(), CALL_TIMEOUT).await.is_ok()
             {
                 return true;
             }
         }
-        is_too_old
+        false
     }
 }
 

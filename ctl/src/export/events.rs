@@ -25,13 +25,10 @@ use crate::{
     verify::store::{conversation, event, seq, user},
 };
 
-/// Uses the partition's index on (conversation_id, seq). A store of an earlier release has no `on_behalf`, `silent`
-/// or `keeps_unread`, and any store may still have the edits and reactions of a deleted message.
+/// Uses the partition's index on (conversation_id, seq). A store may still have the edits and reactions of a deleted message.
 pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.sender_id, e.created_at_ms, e.target_id, \
         CASE WHEN e.kind IN (@edit, @reaction) AND (SELECT t.deleted_at_ms IS NOT NULL FROM event_s{slot} t WHERE t.id = e.target_id) THEN '' ELSE e.body END, \
-        e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent), \
-        (SELECT (SELECT silent FROM (SELECT e.*) own) FROM (SELECT false AS silent) absent), \
-        (SELECT (SELECT keeps_unread FROM (SELECT e.*) own) FROM (SELECT false AS keeps_unread) absent) \
+        e.seq, {is_exported}, e.timer_s, e.on_behalf, e.silent, e.keeps_unread \
      FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
      WHERE e.seq > c.floor_seq ORDER BY e.conversation_id, e.seq";
 

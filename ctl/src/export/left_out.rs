@@ -10,17 +10,9 @@ use crate::{
 
 /// For each kind of omitted data: its description, its table, and the condition on its rows.
 const ROWS: [(&str, &str, &str); 12] = [
-    (
-        "expired starts of conversations",
-        "conversation",
-        "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM (to_jsonb(t) ->> 'deleted_seq')::bigint",
-    ),
-    (
-        "groups' lists of bans",
-        "conversation",
-        "to_jsonb(t) ->> 'banned' IS NOT NULL OR (to_jsonb(t) ->> 'ban_count')::int > 0",
-    ),
-    ("rooms' followers", "member", "left_seq IS NULL AND to_jsonb(t) ->> 'follows_until_ms' IS NOT NULL"),
+    ("expired starts of conversations", "conversation", "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM deleted_seq"),
+    ("groups' lists of bans", "conversation", "ban_count > 0"),
+    ("rooms' followers", "member", "left_seq IS NULL AND follows_until_ms IS NOT NULL"),
     ("scheduled messages", "schedule", "state IN ('waiting', 'sending', 'failed')"),
     ("held messages", "report", "kind = 'held' AND (state = 'open' OR is_pending)"),
     ("reports and removals", "report", "kind <> 'held' OR NOT (state = 'open' OR is_pending)"),
@@ -31,7 +23,7 @@ const ROWS: [(&str, &str, &str); 12] = [
     ("messages between devices", "key_message", "body <> ''"),
     ("entries of key backups", "key_backup", "body <> ''"),
 ];
-const UNCOUNTED: &str = "never exported: the files in the bucket; users' drafts, mutes and other not_listed settings";
+const UNCOUNTED: &str = "never exported: the files in the bucket; users' drafts, mutes and other personal settings";
 
 #[derive(Debug, Clone, Default)]
 pub struct LeftOut(BTreeMap<&'static str, u64>);
@@ -69,7 +61,7 @@ mod tests {
     #[test]
     fn every_slot_table_is_exported_or_known_to_be_left_out() {
         let exported = ["conversation", "member", "event", "reaction", "block", "profile", "user_text", "expiry"];
-        // Bans are counted by `conversation`, because an older store lacks their table.
+        // Bans are counted by `conversation`.
         let not_listed = ["inbox", "notice", "ban"];
         let sql = include_str!("../../../migrations/functions/partitions.sql");
         let list = sql.split_once("SELECT ARRAY[").unwrap().1.split_once(']').unwrap().0;

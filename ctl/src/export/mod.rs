@@ -172,7 +172,7 @@ impl Exporter {
         self.names.begin_slot(snapshot).await?;
         let mut starts = Starts::default();
         for part in Part::ALL {
-            let statement = of_slot(&snapshot.with_journal(part.statement()), snapshot.slot);
+            let statement = of_slot(part.statement(), snapshot.slot);
             let declare = format!("DECLARE exported NO SCROLL CURSOR FOR {statement}");
             snapshot.client.batch_execute(&declare).await?;
             loop {

@@ -15,15 +15,14 @@ use crate::{
 
 pub const USERS: &str =
     "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM {profile} t ORDER BY user_id";
-/// Finds the last message that each watermark covers, by the index on (conversation_id, seq). A store of the previous
-/// release has no `cleared_seq`.
+/// Finds the last message that each watermark covers, by the index on (conversation_id, seq).
 pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= mark.read_seq \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= mark.delivered_seq \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id \
-            AND e.seq <= (to_jsonb(m) ->> 'cleared_seq')::bigint AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
+            AND e.seq <= m.cleared_seq AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
      FROM {member without followers} m {marks of m} WHERE m.left_seq IS NULL AND mark.delivered_seq > 0 \
      ORDER BY m.conversation_id, m.user_id";
 pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN c.direct_hi ELSE c.direct_lo END \

@@ -6,10 +6,10 @@ use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 use anyhow::{Context as _, ensure};
 use futures_util::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use tertulia_runtime::rpc::CallError;
-use tertulia_shard_map::{Level, NodeId, ShardMap, Slot, UserId};
+use tertulia_shard_map::{NodeId, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{
-    APP_USERS, Call, CallReply, EXTERNAL_IDS_MAX, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportProfile,
-    Imported, Refusal,
+    Call, CallReply, EXTERNAL_IDS_MAX, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportProfile, Imported,
+    Refusal,
     call::{self, Request},
 };
 use tokio::time::{Instant, sleep};
@@ -24,9 +24,6 @@ const IMPORT_BYTES_MAX: usize = 512 * 1024;
 const USER_CALLS: usize = 128;
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
-/// A new cluster rises to its processes' level within seconds.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
-
 pub struct Sender<'a> {
     nodes: &'a Nodes,
     map: RefCell<Box<ShardMap>>,
@@ -39,25 +36,7 @@ pub struct Sender<'a> {
 impl<'a> Sender<'a> {
     pub async fn new(nodes: &'a Nodes, timeout: Duration, tally: &'a RefCell<Tally>) -> anyhow::Result<Self> {
         let (map, map_asked) = (RefCell::new(nodes.newest_map().await?), RefCell::new(Instant::now()));
-        let sender = Self { nodes, map, map_asked, timeout, tally };
-        sender.await_level(APP_USERS).await?;
-        Ok(sender)
-    }
-
-    async fn await_level(&self, needed: Level) -> anyhow::Result<()> {
-        let started = Instant::now();
-        loop {
-            let level = self.map.borrow().level();
-            if level >= needed {
-                return Ok(());
-            }
-            ensure!(
-                started.elapsed() < LEVEL_TIMEOUT,
-                "the cluster is at level {level}, and this import needs {needed}: upgrade all its processes first"
-            );
-            sleep(PAUSE).await;
-            self.refresh().await;
-        }
+        Ok(Self { nodes, map, map_asked, timeout, tally })
     }
 
     pub async fn texts(&self, texts: Vec<(UserId, String)>) -> anyhow::Result<()> {
@@ -73,7 +52,6 @@ impl<'a> Sender<'a> {
     }
 
     pub async fn profiles(&self, profiles: Vec<(LinePosition, ImportProfile)>) -> anyhow::Result<()> {
-        self.await_level(profiles.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
         let set = async |(user, lines): (UserId, Vec<(LinePosition, ImportProfile)>)| {
             let slot = self.map.borrow().slot_of_user(user);
             for (position, profile) in lines {
@@ -91,7 +69,6 @@ impl<'a> Sender<'a> {
     }
 
     pub async fn entries(&self, entries: Vec<(LinePosition, ImportEntry)>) -> anyhow::Result<()> {
-        self.await_level(entries.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
         let mut slots =
             Vec::from_iter(grouped(entries, |(_, it)| self.map.borrow().slot_of_conversation(it.conversation)));
         // Start the slots with the most entries first, so that none is left to run alone at the end.

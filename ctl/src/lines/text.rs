@@ -92,7 +92,7 @@ impl TextLines {
 
 /// Any line may begin with a byte-order mark: files get joined with `cat`.
 fn trimmed(line: &[u8]) -> &[u8] {
-    line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line).trim_ascii()
+    line.trim_prefix("\u{feff}".as_bytes()).trim_ascii()
 }
 
 /// Converts a UTF-16 stream to UTF-8.

@@ -5,10 +5,9 @@ use std::{collections::BTreeSet, process::ExitCode};
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use tertulia_runtime::config::Config;
-use tertulia_shard_map::{self as map, MoveId, RebalanceEnd, ShardMap, TopologyChange, plan};
-use tertulia_wire::cluster::TOPOLOGY;
+use tertulia_shard_map::{self as map, MoveId, RebalanceEnd, TopologyChange, plan};
 
-use super::{Pace, carry_out, check_stores, watch::Watch};
+use super::{Pace, check_stores, watch::Watch};
 use crate::{OutputArgs, membership::with_nodes, nodes::Nodes, output};
 
 #[derive(Debug, Args)]
@@ -51,7 +50,7 @@ pub async fn rebalance(config: &Config, args: &RebalanceArgs) -> anyhow::Result<
             RebalanceArgs { no_wait: true, pace, .. } => checked_plan(nodes, pace).await?,
             RebalanceArgs { pace, output, .. } => return rebalance_with(nodes, pace, output).await,
         };
-        nodes.change_topology(change.clone()).await?;
+        nodes.propose(change.clone().into()).await?;
         output::print(|out| writeln!(out, "{}", change.describe(None)))?;
         Ok(ExitCode::SUCCESS)
     })
@@ -59,11 +58,7 @@ pub async fn rebalance(config: &Config, args: &RebalanceArgs) -> anyhow::Result<
 }
 
 pub async fn rebalance_with(nodes: &Nodes, pace: &Pace, output: &OutputArgs) -> anyhow::Result<ExitCode> {
-    if nodes.newest_map().await?.level() < TOPOLOGY {
-        let next = |map: &ShardMap, slots_max| plan(map).new_moves(slots_max).into_iter().next();
-        return carry_out(nodes, pace, output, next).await;
-    }
-    nodes.change_topology(checked_plan(nodes, pace).await?).await?;
+    nodes.propose(checked_plan(nodes, pace).await?.into()).await?;
     let mut watch = Watch::new(pace);
     loop {
         let map = nodes.next_map().await?;
@@ -84,7 +79,7 @@ pub async fn rebalance_with(nodes: &Nodes, pace: &Pace, output: &OutputArgs) -> 
 }
 
 async fn checked_plan(nodes: &Nodes, pace: &Pace) -> anyhow::Result<TopologyChange> {
-    let map = nodes.map_with_topology().await?;
+    let map = nodes.newest_map().await?;
     check_stores(nodes, &map, plan(&map).store_moves.iter().map(|it| (it.from, it.to)).collect::<BTreeSet<_>>())
         .await?;
     Ok(TopologyChange::BeginRebalance(pace.into()))

@@ -163,7 +163,7 @@ const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L i
      FROM slot_cursor k WHERE k.slot = {slot} AND k.event_id > coalesce(greatest( \
         (SELECT e.id FROM event_s{slot} e ORDER BY e.id DESC LIMIT 1), \
         (SELECT m.standing_id FROM {member} m WHERE m.standing_id IS NOT NULL ORDER BY m.standing_id DESC LIMIT 1), \
-        (SELECT j.standing_id FROM {journal} j ORDER BY j.standing_id DESC LIMIT 1)), \
+        (SELECT j.standing_id FROM journaled_marks({slot}) j ORDER BY j.standing_id DESC LIMIT 1)), \
         '00000000-0000-0000-0000-000000000000')";
 
 /// No two inbox rows of a user may share a `rev`, or delta sync could miss one.
@@ -202,9 +202,7 @@ pub async fn check(
     ] {
         findings.checked(check, checked);
     }
-    for (check, statement) in
-        CHECKS.into_iter().chain(responses::KEPT_COUNTS.into_iter().filter(|_| snapshot.has_counts))
-    {
+    for (check, statement) in CHECKS.into_iter().chain(responses::KEPT_COUNTS) {
         let mut rows = pin!(snapshot.rows(statement).await?);
         while let Some(row) = rows.try_next().await? {
             findings.add(violation(snapshot, store, check, &row)?);

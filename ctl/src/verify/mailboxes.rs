@@ -57,7 +57,6 @@ macro_rules! expected_rows {
             " GROUP BY 1, 2), \
              own AS (SELECT m.conversation_id, m.user_id, max(e.seq) FILTER (WHERE e.is_reading) AS seq, \
                     count(*) FILTER (WHERE NOT e.is_reading) AS not_reading FROM {member} m \
-                CROSS JOIN (SELECT false AS on_behalf, false AS keeps_unread) older_schema \
                 JOIN LATERAL (SELECT x.conversation_id, x.sender_id, x.seq, NOT (on_behalf OR keeps_unread) AS is_reading \
                               FROM event_s{slot} x) e \
                     ON e.conversation_id = m.conversation_id AND e.sender_id = m.user_id \
@@ -66,7 +65,7 @@ macro_rules! expected_rows {
             $of_members,
             " GROUP BY m.conversation_id, m.user_id), \
              due AS (SELECT m.user_id, m.conversation_id, c.large, own.not_reading, \
-                    greatest(coalesce((to_jsonb(m) ->> 'first_seq')::bigint, m.joined_seq), gone.deleted_seq) AS joined_seq, \
+                    greatest(coalesce(m.first_seq, m.joined_seq), gone.deleted_seq) AS joined_seq, \
                     CASE WHEN m.left_seq IS NOT NULL THEN greatest(m.left_seq, gone.deleted_seq) END AS left_seq, \
                     greatest(coalesce(m.left_seq, n.seq), gone.deleted_seq) AS last_seq, \
                     greatest(mark.read_seq, own.seq, gone.deleted_seq, \
@@ -359,12 +358,8 @@ async fn observations(
     let mut nows: HashMap<RowKey, ExpectedRow> = HashMap::new();
     let wanted: HashMap<RowKey, Option<Row>> = rows.iter().copied().collect();
     let parameters: [&(dyn ToSql + Sync); 1] = [&distinct];
-    let mut expected_rows = pin!(
-        snapshot
-            .client
-            .query_raw(&of_slot(&snapshot.with_journal(EXPECTED_ROWS_OF), snapshot.slot), parameters)
-            .await?
-    );
+    let mut expected_rows =
+        pin!(snapshot.client.query_raw(&of_slot(EXPECTED_ROWS_OF, snapshot.slot), parameters).await?);
     while let Some(row) = expected_rows.try_next().await? {
         let now = due(&row)?;
         if wanted.contains_key(&now.key) {

@@ -50,13 +50,13 @@ const OF_BANS: &str = "SELECT coalesce(c.id, b.conversation_id), NULL::uuid, \
 /// For each user and undeleted message: the reaction events in order, and the stored reactions. Each has a flag for being from
 /// before an edit that voided the votes.
 const REACTED: &str = "WITH open AS ( \
-        SELECT conversation_id, seq, {poll_round} AS round FROM event_s{slot} WHERE kind = @message AND deleted_at_ms IS NULL), \
+        SELECT conversation_id, seq, poll_round AS round FROM event_s{slot} WHERE kind = @message AND deleted_at_ms IS NULL), \
      sent AS (SELECT e.conversation_id, e.sender_id AS user_id, e.target_seq AS seq, array_agg(e.body ORDER BY e.seq) AS bodies, \
             array_agg((e.seq < o.round) IS true ORDER BY e.seq) AS earlier \
         FROM event_s{slot} e JOIN open o ON o.conversation_id = e.conversation_id AND o.seq = e.target_seq \
         WHERE e.kind = @reaction AND length(e.body) > 0 GROUP BY 1, 2, 3), \
      held AS (SELECT r.conversation_id, r.user_id, r.message_seq AS seq, array_agg(r.emoji) AS emojis, \
-            array_agg({poll_round} IS DISTINCT FROM o.round) AS earlier \
+            array_agg(poll_round IS DISTINCT FROM o.round) AS earlier \
         FROM {reaction} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
      SELECT conversation_id, user_id, seq, coalesce(sent.bodies, '{}'), coalesce(sent.earlier, '{}'), \
         coalesce(held.emojis, '{}'), coalesce(held.earlier, '{}') \

@@ -164,10 +164,6 @@ pub struct Snapshot<'a> {
     pub client: &'a Client,
     pub slot: Slot,
     pub fence: StoredFence,
-    /// Whether the store has the journal of watermarks, which the previous release lacks.
-    has_journal: bool,
-    /// Whether its messages can have counts, which the previous release lacks too.
-    pub has_counts: bool,
 }
 
 impl<'a> Snapshot<'a> {
@@ -183,29 +179,16 @@ impl<'a> Snapshot<'a> {
             Err(error) => Err(error.into()),
         };
         if let Ok(Some(fence)) = fence {
-            let has = client.query_one(HAS_JOURNAL_AND_COUNTS, &[]).await?;
-            return Ok(Some(Self { client, slot, fence, has_journal: has.try_get(0)?, has_counts: has.try_get(1)? }));
+            return Ok(Some(Self { client, slot, fence }));
         }
         client.batch_execute("ROLLBACK").await?;
         fence.map(|_| None)
     }
 
-    /// Fills in two SQL placeholders. `{journal}` is the slot's read and delivery marks that may not be in the `member`
-    /// table yet. `{marks of m}` is a join that provides the current marks of the member `m` as `mark`.
-    pub fn with_journal(&self, statement: &str) -> String {
-        let journal = if self.has_journal { "journaled_marks({slot})" } else { NO_JOURNAL };
-        statement.replace("{marks of m}", MARKS_OF_M).replace("{journal}", journal)
-    }
-
-    /// Streams the result, so that its size does not matter. Fills in two more placeholders: `{being emptied}` selects
-    /// the deleted messages whose edits and reactions are not emptied yet, and `{poll_round}` is the column
-    /// `poll_round`.
+    /// Streams the result, so that its size does not matter.
     pub async fn rows(&self, statement: &str) -> anyhow::Result<RowStream> {
         let none: [&(dyn ToSql + Sync); 0] = [];
-        let (emptied, round) =
-            if self.has_counts { (BEING_EMPTIED, "poll_round") } else { (NONE_BEING_EMPTIED, "NULL::bigint") };
-        let statement = self.with_journal(statement).replace("{being emptied}", emptied).replace("{poll_round}", round);
-        Ok(self.client.query_raw(&of_slot(&statement, self.slot), none).await?)
+        Ok(self.client.query_raw(&of_slot(statement, self.slot), none).await?)
     }
 
     pub async fn end(self) -> anyhow::Result<()> {
@@ -226,21 +209,16 @@ async fn fence(client: &Client, slot: Slot) -> anyhow::Result<Option<StoredFence
 /// The tables that the checks of a snapshot read, beside the log.
 const CHECKED: [&str; 6] = ["conversation", "member", "reaction", "inbox", "block", "profile"];
 
-const HAS_JOURNAL_AND_COUNTS: &str =
-    "SELECT to_regproc('journaled_marks') IS NOT NULL, to_regproc('count_responses') IS NOT NULL";
 const BEING_EMPTIED: &str = "(SELECT conversation_id, seq FROM expiry WHERE slot = {slot} AND kind = @being_emptied)";
-const NONE_BEING_EMPTIED: &str = "(SELECT NULL::uuid, NULL::bigint WHERE false)";
-const NO_JOURNAL: &str = "(SELECT * FROM member WHERE false)";
 const MARKS_OF_M: &str = "LEFT JOIN (SELECT conversation_id, user_id, max(delivered_seq) AS delivered_seq, max(read_seq) AS read_seq \
-            FROM {journal} j GROUP BY 1, 2) ahead ON ahead.conversation_id = m.conversation_id AND ahead.user_id = m.user_id \
+            FROM journaled_marks({slot}) j GROUP BY 1, 2) ahead ON ahead.conversation_id = m.conversation_id AND ahead.user_id = m.user_id \
      CROSS JOIN LATERAL (SELECT greatest(m.delivered_seq, ahead.delivered_seq) AS delivered_seq, \
             greatest(m.read_seq, ahead.read_seq) AS read_seq) mark";
 
-const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (j ->> 'removed_seq')::bigint AS removed_seq, \
-            nullif((j ->> 'deleted_seq')::bigint, 0) AS deleted_seq, (j ->> 'purged_seq')::bigint AS purged_seq \
-     FROM (SELECT c.id, to_jsonb(c) AS j FROM {conversation} c OFFSET 0) c WHERE (j ->> 'emptyings')::bigint > 0)";
+const RETENTION: &str = "(SELECT id, floor_seq, removed_seq, nullif(deleted_seq, 0) AS deleted_seq, purged_seq \
+     FROM {conversation} c WHERE emptyings > 0)";
 
-const WITHOUT_FOLLOWERS: &str = "(SELECT * FROM {member} x WHERE to_jsonb(x) ->> 'follows_until_ms' IS NULL)";
+const WITHOUT_FOLLOWERS: &str = "(SELECT * FROM {member} x WHERE follows_until_ms IS NULL)";
 
 pub fn leaf(parent: &str, slot: Slot) -> String {
     format!("{parent}_s{slot}")
@@ -248,7 +226,8 @@ pub fn leaf(parent: &str, slot: Slot) -> String {
 
 /// Fills in a statement's placeholders. `{slot}` is the slot's number; `{kinds}` and `{kinds of groups}` are numbers of
 /// event kinds; `{member}` and the like are the slot's rows of that table; `{retention}` is each conversation's
-/// retention state. The result also works on a store of the previous release.
+/// retention state; `{being emptied}` are the deleted messages whose edits and reactions are not emptied yet; and
+/// `{marks of m}` is a join that provides the marks of the member `m` as `mark`, with those that are still in the journal.
 pub fn of_slot(statement: &str, slot: Slot) -> String {
     let numbers = |is_wanted: fn(&EventKind) -> bool| {
         EventKind::ALL
@@ -264,8 +243,9 @@ pub fn of_slot(statement: &str, slot: Slot) -> String {
     CHECKED
         .into_iter()
         .fold(
-            tertulia_connect::sql_names::expand(statement)
+            tertulia_connect::sql_names::expand(&statement.replace("{being emptied}", BEING_EMPTIED))
                 .replace("{retention}", RETENTION)
+                .replace("{marks of m}", MARKS_OF_M)
                 .replace("{member without followers}", WITHOUT_FOLLOWERS),
             rows_of,
         )

@@ -115,7 +115,7 @@ wait_for() {
     done
 }
 
-# A cluster has all features a few seconds after its first start or an upgrade, unless cluster.level_max holds it back.
+# A cluster has all features a few seconds after an upgrade, unless cluster.level_max holds it back.
 level_has_risen() {
     if [[ -n $(in_environment printenv TERTULIA__CLUSTER__LEVEL_MAX) ]] || grep -q '^[^#]*level_max' "$CONFIG"; then return; fi
     ctl status | awk '{ print } $1 == "level" { cluster = $2 + 0 } $1 == "node-1" { node = $3 } END { exit cluster != node }'

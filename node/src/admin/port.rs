@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     admin::console::Console,
-    cluster::{arrival::Arrival, raft::Raft, slots::SlotTable, store_probe::StoreProbe},
+    cluster::{arrival::Arrival, raft::Raft, slots::SlotTable, store_probe::StoreProbe, upgrade::UpgradeGate},
     store::Writer,
 };
 
@@ -20,6 +20,7 @@ pub struct Admin {
     pub table: SlotTable,
     pub store_probe: StoreProbe,
     pub arrival: Arrival,
+    pub upgrade_gate: UpgradeGate,
     pub is_stopping: watch::Receiver<bool>,
     pub metrics: Metrics,
 }
@@ -43,6 +44,9 @@ impl Admin {
                 false => "the cluster is not initialised",
             });
         };
+        if let Some(obstacle) = self.upgrade_gate.obstacle() {
+            return starting(&obstacle.to_string());
+        }
         let Some(entry) = map.node(self.writer.node) else { return starting("this node is not in the shard map") };
         if entry.incarnation != self.writer.incarnation {
             return starting("this incarnation of the node is not in the shard map yet");

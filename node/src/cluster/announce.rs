@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tertulia_shard_map::{Change, ShardMap, TopologyChange};
-use tertulia_wire::cluster::TOPOLOGY;
+use tertulia_wire::cluster::OLDEST;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -46,7 +46,7 @@ impl Announcement {
         if map.node(node).is_none_or(|entry| entry.incarnation != incarnation) {
             return Some(Change::NodeStarted { node, incarnation, address: self.address.clone() });
         }
-        let lacks_zone = map.level() >= TOPOLOGY && map.topology().zones.get(&node) != self.zone.as_ref();
+        let lacks_zone = map.level() >= OLDEST && map.topology().zones.get(&node) != self.zone.as_ref();
         lacks_zone.then(|| TopologyChange::SetZone { node, zone: self.zone.clone() }.into())
     }
 }

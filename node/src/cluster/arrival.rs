@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use tertulia_runtime::{PeerName, rpc::CallOptions};
 use tertulia_shard_map::{NodeId, ShardMap};
-use tertulia_wire::cluster::{TOPOLOGY, call};
+use tertulia_wire::cluster::call;
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
@@ -45,7 +45,7 @@ impl Arrival {
 
     /// Why the node should get no slots yet. It keeps those that it has, as after a start of the whole cluster.
     pub fn obstacle(&self, map: &ShardMap) -> Option<String> {
-        if map.level() < TOPOLOGY || map.owned_by(self.node).next().is_some() {
+        if map.owned_by(self.node).next().is_some() {
             return None;
         }
         if let Some(home) = map.node(self.node).map(|it| it.home_store).filter(|it| self.stores.get(it).is_none()) {
@@ -88,7 +88,7 @@ impl Arrival {
         let status = peers.data(leader)?.ask(call::Status, CallOptions::within(ANSWER_TIMEOUT)).await.ok()?;
         let own = PeerName::Node(self.node).to_string();
         let connected: BTreeSet<String> = here.processes().into_iter().map(|it| it.name).chain([own]).collect();
-        let known = status.levels.into_iter().flat_map(|levels| levels.processes).filter(|it| it.level >= TOPOLOGY);
+        let known = status.levels.into_iter().flat_map(|levels| levels.processes);
         Some(known.map(|it| it.name).filter(|name| !connected.contains(name)).collect())
     }
 }

@@ -135,7 +135,7 @@ impl IdentityWatch {
             self.gate.wanted.notified().await;
             let addresses = resolve(self.setup.known_nodes()).await;
             let mut answers: FuturesUnordered<_> = addresses.into_iter().map(|address| self.ask(address)).collect();
-            // Releases before 0.3.0 cannot be asked. They have only configured nodes.
+            // Configured nodes may all start empty, and then none answers as a member.
             let mut may_open = self.setup.secret.is_none();
             while let Some(answer) = answers.next().await {
                 let Some(members) = answer else { continue };
@@ -189,7 +189,7 @@ impl IdentityWatch {
         }
     }
 
-    /// `None` if no other member answers there. Release 0.3.0 refuses to list the members.
+    /// `None` if no other member answers there.
     async fn ask(&self, address: SocketAddr) -> Option<Members> {
         let contact = Contact::as_member(address, &self.endpoint.identity()).await.ok()?;
         contact.node().filter(|other| *other != self.writer.node)?;

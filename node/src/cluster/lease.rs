@@ -17,11 +17,11 @@ use tertulia_runtime::{
 use tertulia_shard_map::{
     Change, ClusterId, Epoch, HeldSlot, Incarnation, Inherited, Level, NodeId, Rev, SlotCount, StoreId,
 };
-use tertulia_wire::cluster::LEVEL;
+use tertulia_wire::cluster::{LEVEL, OLDEST};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
-    cluster::{losses, raft::Raft},
+    cluster::{losses, raft::Raft, upgrade::Obstacle},
     errors,
     store::{LeaseRequest, LeaseSession, Store, StoreError, StoredLease, Writer},
 };
@@ -172,6 +172,17 @@ impl Applicant {
         Ok(())
     }
 
+    /// Refuses to take over from a running container whose data needs [a stop](super::upgrade).
+    async fn convert_if_stopped(&self, stored: &StoredLease) -> anyhow::Result<()> {
+        let obstacle = match stored.level {
+            level if level < OLDEST => Obstacle::LevelTooLow(level),
+            _ if self.store.has_old_layout().await? => Obstacle::OldLayout(STORE),
+            _ => return Ok(()),
+        };
+        ensure!(!self.store.lease_session().await?.is_running(stored.holder).await?, obstacle);
+        Ok(self.store.convert(stored.cluster).await?)
+    }
+
     /// `None` if the store is no longer as `seen`.
     async fn try_take(&self, seen: Option<StoredLease>) -> anyhow::Result<Option<Taken>> {
         let (slots, supported) = (self.slots, self.supported);
@@ -182,14 +193,19 @@ impl Applicant {
             if !self.store.lease_session().await?.is_whole().await? {
                 return Err(StoreError::Unreadable("indexes are missing, as while a dump is restored").into());
             }
+            self.convert_if_stopped(&seen).await?;
             request = LeaseRequest { cluster: seen.cluster, level: seen.level, holder: seen.holder, ..request };
         }
-        self.store.migrate().await?;
+        drop(self.store.migrated().await?);
         let session = self.store.lease_session().await?;
         let Some((incarnation, epoch)) = session.take(request).await? else { return Ok(None) };
         // If another start has followed at once, this one is displaced at its first poll.
         let stored = session.read_again().await?.ok_or(StoreError::Unreadable("lease"))?;
-        let record = StoredLease { holder: incarnation, level: request.level, ..stored };
+        let level = request.level.max(OLDEST);
+        if level > request.level {
+            session.raise_level(incarnation, level).await?;
+        }
+        let record = StoredLease { holder: incarnation, level, ..stored };
         Ok(Some(Taken { session, record, epoch, predecessor: request.holder }))
     }
 

@@ -6,9 +6,8 @@
 
 use std::time::Duration;
 
-use anyhow::ensure;
 use tertulia_runtime::{clock, reload::Live};
-use tertulia_shard_map::{Change, Epoch, Level, Rev, Slot};
+use tertulia_shard_map::{Change, Epoch, Rev, Slot};
 use tertulia_wire::cluster::Check;
 use tokio::{
     sync::mpsc,
@@ -23,9 +22,6 @@ const WAITING: usize = 8;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 const REPORTED_FOR: Duration = Duration::from_secs(3_600);
-const SINCE_LEVEL: Level = Level::new(1);
-/// How long to wait for the cluster to reach [`SINCE_LEVEL`], which it does if all processes support it.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Reports lost commits. Cheap to clone.
 #[derive(Clone)]
@@ -63,29 +59,19 @@ pub fn new_revs() -> Rev {
     Rev::new(clock::unix_ms().unsigned_abs() * 1_000)
 }
 
-/// Records losses in the map until `stop`. An earlier release cannot read that change. While one is in the cluster,
-/// this process instead exits after a while and retakes its slots on restart; clients then learn of the loss only when
-/// they ask.
+/// Records losses in the map until `stop`.
 pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyhow::Result<()> {
     loop {
         let (slot, epoch) = tokio::select! {
             () = stop.cancelled() => return Ok(()),
             Some(found) = found.0.recv() => found,
         };
-        let deadline = Instant::now() + LEVEL_TIMEOUT;
         // Stop once the slot has a newer epoch: another node may have recorded the loss already.
         let unknown_to = || raft.map().borrow().clone().filter(|map| map.slot(slot).epoch <= epoch);
         while let Some(map) = unknown_to() {
-            if map.level() >= SINCE_LEVEL {
-                let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
-                if let Err(error) = raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
-                    tracing::info!(error = %errors::chain(&error), "failed to record a store's data loss in the shard map; retrying");
-                }
-            } else {
-                ensure!(
-                    Instant::now() < deadline,
-                    "a store has lost messages: exiting to reload the remaining data on restart"
-                );
+            let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
+            if let Err(error) = raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
+                tracing::info!(error = %errors::chain(&error), "failed to record a store's data loss in the shard map; retrying");
             }
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),

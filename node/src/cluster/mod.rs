@@ -21,4 +21,5 @@ pub mod slots;
 pub(crate) mod store_catalog;
 pub(crate) mod store_probe;
 pub(crate) mod stored_level;
+pub(crate) mod upgrade;
 pub(crate) mod upkeep;

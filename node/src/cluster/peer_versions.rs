@@ -15,7 +15,7 @@ use tertulia_runtime::{
     rpc::{Connection, ConnectionId},
 };
 use tertulia_shard_map::{JoinTokenId, Level, NodeId, ShardMap};
-use tertulia_wire::cluster::{Dismissal, Introduction, LEVEL, Outdated, ProcessLevel, TOPOLOGY};
+use tertulia_wire::cluster::{Dismissal, Introduction, LEVEL, Outdated, ProcessLevel};
 use tokio::time::Instant;
 
 /// How long a process that has gone still counts: long enough for a restart by a service manager.
@@ -36,30 +36,23 @@ struct Seen {
 
 struct InboundPeer {
     connection: Connection,
-    /// `None` for a process of the first release, which does not introduce itself.
-    introduction: Option<Introduction>,
-}
-
-impl InboundPeer {
-    fn level(&self) -> Level {
-        self.introduction.as_ref().map_or(Level::ZERO, |it| it.level)
-    }
+    introduction: Introduction,
 }
 
 impl PeerVersions {
     /// Records a new connection. `tertuliactl` is ignored: it is not part of the cluster, and may be of any release.
-    pub fn record_connection(&self, connection: &Connection, introduction: Option<&Introduction>) {
+    pub fn record_connection(&self, connection: &Connection, introduction: &Introduction) {
         if connection.peer() == PeerName::Operator {
             return;
         }
-        let inbound = InboundPeer { connection: connection.clone(), introduction: introduction.cloned() };
+        let inbound = InboundPeer { connection: connection.clone(), introduction: introduction.clone() };
         self.inner.lock().here.insert(connection.id(), inbound);
     }
 
     pub fn went(&self, connection: &Connection, now: Instant) {
         let mut seen = self.inner.lock();
         if let Some(inbound) = seen.here.remove(&connection.id()) {
-            seen.away.insert(connection.peer(), (inbound.level(), now));
+            seen.away.insert(connection.peer(), (inbound.introduction.level, now));
         }
     }
 
@@ -75,7 +68,7 @@ impl PeerVersions {
             .lock()
             .here
             .values()
-            .filter(|inbound| dismissal(map, &inbound.connection, inbound.level()).is_some())
+            .filter(|inbound| dismissal(map, &inbound.connection, inbound.introduction.level).is_some())
         {
             inbound.connection.close("the process is too old, revoked or removed");
         }
@@ -86,14 +79,20 @@ impl PeerVersions {
         self.inner.lock().here.values().any(|it| (it.connection.peer(), it.connection.token()) == (name, Some(token)))
     }
 
+    pub fn has_older_node(&self) -> bool {
+        let is_older =
+            |it: &InboundPeer| matches!(it.connection.peer(), PeerName::Node(_)) && it.introduction.level < LEVEL;
+        self.inner.lock().here.values().any(is_older)
+    }
+
     /// The connected processes, ordered by name.
     pub fn processes(&self) -> Vec<ProcessLevel> {
         let seen = self.inner.lock();
         let mut by_name = BTreeMap::new();
         for inbound in seen.here.values() {
-            let version = inbound.introduction.as_ref().map(|it| it.version.clone());
+            let version = inbound.introduction.version.clone();
             let name = inbound.connection.peer();
-            by_name.insert(name, ProcessLevel { name: name.to_string(), version, level: inbound.level() });
+            by_name.insert(name, ProcessLevel { name: name.to_string(), version, level: inbound.introduction.level });
         }
         by_name.into_values().collect()
     }
@@ -104,8 +103,8 @@ impl PeerVersions {
         seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < DISCONNECT_GRACE);
         let mut levels: BTreeMap<PeerName, Level> = BTreeMap::new();
         for inbound in seen.here.values() {
-            let level = levels.entry(inbound.connection.peer()).or_insert(inbound.level());
-            *level = inbound.level().min(*level);
+            let level = levels.entry(inbound.connection.peer()).or_insert(inbound.introduction.level);
+            *level = inbound.introduction.level.min(*level);
         }
         for (name, (level, _)) in &seen.away {
             levels.entry(*name).or_insert(*level);
@@ -121,9 +120,7 @@ pub fn dismissal(map: &ShardMap, peer: &Connection, process: Level) -> Option<Di
     match (peer.peer(), peer.token()) {
         (PeerName::Operator, _) => None,
         _ if process < map.level() => Some(Outdated { cluster: map.level(), process }.into()),
-        (PeerName::Node(node), _) if map.level() >= TOPOLOGY && map.was_node_removed(node) => {
-            Some(Dismissal::Removed(node))
-        }
+        (PeerName::Node(node), _) if map.was_node_removed(node) => Some(Dismissal::Removed(node)),
         (_, token) => token.filter(|token| map.topology().is_revoked(*token)).map(Dismissal::Revoked),
     }
 }

@@ -14,13 +14,13 @@ use tertulia_runtime::{
     clock::unix_ms,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
 };
-use tertulia_shard_map::{ConversationId, Level, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
     client::WhoAddsMe,
     cluster::{
-        Append, Appended, COUNTS, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, MemberRecord,
-        MembersRead, Person, ProfileRecord, ROOMS, Reader, Refusal, WhoAddsRead,
+        Append, Appended, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead,
+        Person, ProfileRecord, Reader, Refusal, WhoAddsRead,
         call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
@@ -172,15 +172,12 @@ impl Peers {
 
     /// The user as a viewer, if the conversation is a room that admits them.
     pub async fn viewer(&self, room: ConversationId, user: UserId) -> Result<Option<Reader>, Refusal> {
-        if room.is_direct() || self.level() < ROOMS {
+        if room.is_direct() {
             return Ok(None);
         }
         let Some(person) = self.profile(user).await?.map(|it| it.person(user, room)) else { return Ok(None) };
         let slot = |map: &ShardMap| map.slot_of_conversation(room);
-        let rules = match self.level() >= COUNTS {
-            true => self.ask_owner(slot, call::rooms::RulesFor { room, ids: person.ids().copied().collect() }).await,
-            false => self.ask_owner(slot, call::rooms::Rules { room }).await,
-        };
+        let rules = self.ask_owner(slot, call::rooms::RulesFor { room, ids: person.ids().copied().collect() }).await;
         match rules {
             Err(Refusal::NotFound) => Ok(None),
             rules => Ok(rules?.admit(&person, unix_ms()).then_some(Reader::Viewer(user))),
@@ -265,11 +262,6 @@ impl Peers {
         let map = self.inner.map.borrow();
         let map = map.as_ref()?;
         Some(map.owner(map.slot_of_conversation(conversation))?.node)
-    }
-
-    /// The cluster's level, by the newest map.
-    pub fn level(&self) -> Level {
-        self.inner.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level())
     }
 
     /// Whether one of this node's slots in the store is about to be sealed for a move, or is sealed.

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use tertulia_runtime::tasks::TaskSpec;
 use tertulia_shard_map::{Level, Rev, ShardMap, TopologyCopy};
-use tertulia_wire::cluster::{LEVEL, MERGES, PROBES};
+use tertulia_wire::cluster::{LEVEL, OLDEST};
 use tokio::{sync::watch, time::timeout};
 
 use crate::{
@@ -13,8 +13,6 @@ use crate::{
 };
 
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
-/// The level assumed for stores without a record: that of the last release that wrote none.
-const UNRECORDED: Level = MERGES;
 
 type Maps = watch::Receiver<Option<Arc<ShardMap>>>;
 
@@ -45,12 +43,11 @@ impl Record {
 async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {
     let mut recorded: Option<Record> = None;
     loop {
-        let map = maps.borrow_and_update().clone().filter(|map| map.store(store.id()).is_some());
+        let map =
+            maps.borrow_and_update().clone().filter(|map| map.level() >= OLDEST && map.store(store.id()).is_some());
         let wanted = map.map(|map| Record::of(&map));
         if let Some(wanted) = wanted.filter(|wanted| recorded.as_ref().is_none_or(|it| !it.has_content_of(wanted))) {
-            // Store the topology only from this level on. Older nodes could change it without updating the copy.
-            let topology = (wanted.level >= PROBES).then_some(&wanted.topology);
-            match store.record(wanted.topology.cluster, wanted.level, topology).await {
+            match store.record(wanted.topology.cluster, wanted.level, &wanted.topology).await {
                 Ok(true) => recorded = Some(wanted),
                 Ok(false) => {}
                 Err(error) => {
@@ -64,16 +61,15 @@ async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {
     }
 }
 
-/// The level at which a cluster starts on adopted stores. `caps` limit only the guess for stores without a record: the
-/// data of the others may need its level.
-pub fn inherited(recorded: Option<Level>, caps: impl IntoIterator<Item = Level>) -> Result<Level, String> {
-    match recorded {
-        Some(level) if level > LEVEL => {
-            Err(format!("the stores are at level {level}, but this release supports only level {LEVEL}: upgrade it"))
-        }
-        Some(level) => Ok(level),
-        None => Ok(caps.into_iter().fold(UNRECORDED, Level::min)),
+/// The level at which a cluster begins: the highest that `caps` allow. The data of adopted stores may need their `recorded` one.
+pub fn first(recorded: Option<Level>, caps: impl IntoIterator<Item = Level>) -> Result<Level, String> {
+    let recorded = recorded.unwrap_or_default();
+    if recorded > LEVEL {
+        return Err(format!(
+            "the stores are at level {recorded}, but this release supports only level {LEVEL}: upgrade it"
+        ));
     }
+    Ok(caps.into_iter().fold(LEVEL, Level::min).max(OLDEST).max(recorded))
 }
 
 #[cfg(test)]
@@ -81,11 +77,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn adopted_stores_keep_their_level_and_those_of_older_releases_get_level_6() {
-        assert_eq!(inherited(Some(LEVEL), [Level::ZERO]), Ok(LEVEL));
-        assert_eq!(inherited(Some(Level::ZERO), [LEVEL]), Ok(Level::ZERO));
-        assert_eq!(inherited(None, [LEVEL]), Ok(Level::new(6)));
-        assert_eq!(inherited(None, [LEVEL, Level::ZERO]), Ok(Level::ZERO));
-        assert!(inherited(Some(LEVEL.next()), []).is_err());
+    fn a_cluster_begins_at_the_highest_allowed_level_and_never_below_that_of_its_stores() {
+        assert_eq!(first(None, []), Ok(LEVEL));
+        assert_eq!(first(Some(Level::new(6)), [LEVEL.next()]), Ok(LEVEL));
+        assert_eq!(first(None, [LEVEL, OLDEST]), Ok(OLDEST));
+        assert_eq!(first(None, [Level::ZERO]), Ok(OLDEST));
+        assert_eq!(first(Some(LEVEL), [OLDEST]), Ok(LEVEL));
+        assert!(first(Some(LEVEL.next()), []).is_err());
     }
 }

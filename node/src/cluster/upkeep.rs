@@ -8,7 +8,7 @@ use std::{
 };
 
 use tertulia_shard_map::{Change, MemberStep, NodeId, RaftMembers, ShardMap, next_member_step};
-use tertulia_wire::cluster::TOPOLOGY;
+use tertulia_wire::cluster::OLDEST;
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
@@ -35,7 +35,7 @@ pub async fn run(raft: Raft, absent: watch::Receiver<BTreeSet<NodeId>>) -> anyho
         let (map, absent) = (maps.borrow_and_update().clone(), absent.borrow().clone());
         absent_since =
             absent.iter().map(|node| (*node, absent_since.remove(node).unwrap_or_else(Instant::now))).collect();
-        if let Some(map) = map.filter(|map| map.level() >= TOPOLOGY) {
+        if let Some(map) = map {
             for outcome in [change_members(&raft, &map, &absent_since).await, rebalance(&raft, &map).await] {
                 // The next iteration retries.
                 if let Err(error) = outcome {
@@ -77,7 +77,7 @@ async fn change_members(
 }
 
 async fn rebalance(raft: &Raft, map: &ShardMap) -> Result<(), ProposeError> {
-    if map.next_rebalance_step().is_none() {
+    if map.level() < OLDEST || map.next_rebalance_step().is_none() {
         return Ok(());
     }
     // Read the latest map, because the plan may have been cancelled.

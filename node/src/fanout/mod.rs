@@ -415,7 +415,6 @@ impl Driver {
     fn send(&self, owner: Option<NodeId>, outgoing: Outgoing) -> BoxFuture<'static, Done> {
         let Outgoing { sends, mut deliver, .. } = outgoing;
         deliver.may_wait &= self.in_flight.len() < WAITING_SENDS_MAX;
-        deliver.lower_to(self.fanout.peers.level());
         let mut steps = owner.map_or_else(Vec::new, |owner| self.follow(owner, &mut deliver));
         let answer: BoxFuture<'static, Option<Vec<StreamResult>>> = match owner {
             Some(node) if node == self.fanout.node => self.fanout.mailboxes.deliver_locally(deliver).boxed(),

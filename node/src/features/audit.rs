@@ -11,7 +11,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
     audit::{AuditReply, SLOT, Stamped},
-    cluster::{CallReply, SAFETY, call},
+    cluster::{CallReply, call},
 };
 
 use crate::{
@@ -41,7 +41,7 @@ pub fn start(stores: &Stores, peers: &Peers, supervisor: &Supervisor) -> Audit {
 }
 
 async fn append(peers: Peers, acts: Vec<Stamped>) -> Result<(), NotStored> {
-    let map = peers.map().borrow().clone().filter(|map| map.level() >= SAFETY);
+    let map = peers.map().borrow().clone();
     let owner = map.and_then(|map| peers.data(map.owner(SLOT)?.node)).ok_or(NotStored)?;
     owner.ask(call::audit::Append(acts), CallOptions::within(APPEND_WITHIN)).await.map_err(|_| NotStored)
 }

@@ -1,14 +1,10 @@
-//! Once the cluster has level 19, brings the slots with older rows up to date, one after the other (ADR 69).
+//! Counts the responses of messages that were stored without counts, one slot after the other (ADR 69).
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tertulia_runtime::tasks::TaskSpec;
-use tertulia_shard_map::{Epoch, ShardMap, Slot};
-use tertulia_wire::cluster::COUNTS;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep},
-};
+use tertulia_shard_map::{Epoch, Slot};
+use tokio::time::{Instant, sleep};
 
 use crate::{
     cluster::slots::SlotTable,
@@ -19,22 +15,17 @@ use crate::{
 
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
-type MapWatch = watch::Receiver<Option<Arc<ShardMap>>>;
-
 /// Starts a task for each store.
-pub fn start(stores: &Stores, table: SlotTable, map: MapWatch) {
+pub fn start(stores: &Stores, table: SlotTable) {
     stores.each(move |store, tasks| {
         let lane = LaneConnection::new(store.clone(), LaneId::BACKFILL);
         let spec = TaskSpec::fatal(format!("backfill of store {}", store.id())).abort_last();
-        tasks.spawn(spec, run(lane, table.clone(), map.clone()));
+        tasks.spawn(spec, run(lane, table.clone()));
     });
 }
 
 /// Safe to cancel at any point. It asks the store only when this node's slots have changed.
-async fn run(mut lane: LaneConnection, table: SlotTable, mut map: MapWatch) -> anyhow::Result<()> {
-    if map.wait_for(|map| map.as_ref().is_some_and(|it| it.level() >= COUNTS)).await.is_err() {
-        return std::future::pending().await;
-    }
+async fn run(mut lane: LaneConnection, table: SlotTable) -> anyhow::Result<()> {
     let (mut changes, mut done) = (table.changes(), Vec::new());
     loop {
         let served = table.of_store(lane.store_id());

@@ -1,11 +1,10 @@
-//! What the deletion of a conversation does to inbox rows and to pushes (ADR 42). Pure.
+//! What the deletion of a conversation does to inbox rows (ADR 42). Pure.
 
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
-    EventRecord, GroupBody, GroupMember, Open, Role,
+    Open,
     client::Kept,
     cluster::{InboxRow, RowFields},
-    encode_group,
 };
 
 use super::fold::{EventFacts, peer_of, size_of};
@@ -36,8 +35,7 @@ pub(super) fn tombstone(row: Option<&InboxRow>, user: UserId, event: &EventFacts
     }
 }
 
-/// Resets the user's own state, such as the draft. Older clients ignore `deleted_seq`, so `hidden_seq` hides the
-/// conversation for them.
+/// Resets the user's own state, such as the draft. `hidden_seq` keeps the conversation off the list.
 pub(super) fn fields_after(row: Option<&InboxRow>, deleted_seq: Seq) -> Open<RowFields> {
     let before = row.map(|row| row.fields.value()).unwrap_or_default();
     if before.deleted_seq == Some(deleted_seq) {
@@ -50,12 +48,4 @@ pub(super) fn fields_after(row: Option<&InboxRow>, deleted_seq: Seq) -> Open<Row
         deleted_seq: Some(deleted_seq),
         ..RowFields::default()
     })
-}
-
-/// The deletion event as pushed to `user`. The stored event lists no members, because there can be too many. Older
-/// clients ignore `deleted`, and need to find their user among those who left.
-pub(super) fn pushed_to(user: UserId, record: &EventRecord) -> EventRecord {
-    let body =
-        GroupBody { members: vec![GroupMember { user, role: Role::Member }], deleted: true, ..GroupBody::default() };
-    EventRecord { body: encode_group(&body), ..record.clone() }
 }

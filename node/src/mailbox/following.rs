@@ -80,7 +80,7 @@ fn started(
     started
 }
 
-/// Clients up to 0.4.0 know no followers, and would list the room as a group that the user has left.
+/// The Rust client would otherwise list the room as a group that the user has left.
 fn hide_up_to(row: &mut InboxRow, seq: Seq) {
     row.fields.change(|fields| {
         let kept = fields.kept.get_or_insert_default();

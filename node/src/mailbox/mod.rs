@@ -132,7 +132,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let parts =
         PresenceParts { inputs: presence_inputs, stores, redis: redis_handle, watches_max: parts.presence_watches_max };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
-    let (interest, parts) = InterestHandle::new(peers.clone(), updates);
+    let (interest, parts) = InterestHandle::new(peers, updates);
     supervisor.spawn(TaskSpec::fatal("interest in large groups"), interest::run(parts, token.clone()));
 
     let (inputs, received) = mpsc::channel(CHANNEL);
@@ -149,7 +149,6 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         notify,
         interest,
         traces,
-        peers,
         attached: attached.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("sessions"), sessions::run(parts, token));

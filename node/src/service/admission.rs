@@ -4,9 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use tertulia_runtime::{Holder, PeerName, clock, config::Config, issuer::Issuer};
 use tertulia_shard_map::{JoinTokenId, JoinedNode, NodeId, ProcessRole, SecretHash, ShardMap, TopologyChange};
-use tertulia_wire::cluster::{
-    TOPOLOGY,
-    join::{Applicant, CHOSEN_IDS, CertificateRequest, JoinRefusal, JoinReply, Members, NodeApplicant, Request},
+use tertulia_wire::cluster::join::{
+    Applicant, CHOSEN_IDS, CertificateRequest, JoinRefusal, JoinReply, Members, NodeApplicant, Request,
 };
 use tokio::time::timeout;
 
@@ -106,12 +105,6 @@ fn admit<'a>(
     // the applicant would never connect. It may also accept a token that was revoked since.
     if map.node(this_node).is_none() {
         return Err(JoinRefusal::NotNow(format!("node-{this_node} does not have the current shard map")));
-    }
-    if map.level() < TOPOLOGY {
-        return Err(JoinRefusal::NotNow(format!(
-            "the cluster is at level {}, and joining needs level {TOPOLOGY}",
-            map.level()
-        )));
     }
     if request.public_key.len() != PUBLIC_KEY_BYTES {
         return Err(JoinRefusal::Never("expected a public key of P-256".to_owned()));

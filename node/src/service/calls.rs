@@ -45,7 +45,6 @@ impl NodeService {
         let (shared, peer) = (&self.shared, from.peer());
         match call {
             // The map, Raft, and the node itself.
-            Call::Ping => reply.send(CallReply::Ping),
             Call::Introduce(_) => reply.send(CallReply::Introduce),
             Call::WatchMap { have } => {
                 self.watchers.lock().insert(from.id(), from.clone());
@@ -258,7 +257,7 @@ impl NodeService {
             Call::Feed(call) => self.feed_call(trace, *call, reply),
             Call::List(call) => self.list_call(trace, *call, reply),
             Call::Notify(call) => self.notify_call(trace, *call, reply),
-            Call::Personal(call) => self.personal_call(peer, trace, *call, reply),
+            Call::Personal(call) => self.personal_call(trace, *call, reply),
             Call::Processes(call) => self.process_call(from, trace, *call, reply),
             Call::Reports(call) => self.reports_call(peer, trace, *call, reply),
             Call::Rooms(call) => self.room_call(from, trace, *call, reply),

@@ -12,7 +12,7 @@ use tertulia_runtime::{
     report::check_expiry,
 };
 use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
-use tertulia_wire::cluster::{Check, CheckScope, PROBES, Severity, join::StoreRecord};
+use tertulia_wire::cluster::{Check, CheckScope, Severity, join::StoreRecord};
 use tokio::time::timeout;
 
 use super::{
@@ -49,11 +49,7 @@ impl Shared {
             CheckScope::Processes => self.check_processes().await,
             CheckScope::Redis => vec![self.redis.check_presence().await],
             CheckScope::Serving => self.check_paths(Depth::Look).await,
-            CheckScope::Probe if self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES) => {
-                self.check_paths(Depth::Probe).await
-            }
-            // Only look, without sending probes: a worker of an older release would mistake one for a real job.
-            CheckScope::Probe => self.check_paths(Depth::Look).await,
+            CheckScope::Probe => self.check_paths(Depth::Probe).await,
             CheckScope::MoveFrom(source) => self.check_store(source, StoreUse::MoveFrom).await,
             CheckScope::Move { source, target } => {
                 let both = tokio::join!(

@@ -8,9 +8,8 @@ use tertulia_shard_map::{ConversationId, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        APP_RULES, Action, Append, Authority, ConversationRead, ConversationRecord, Head, HistoryBatchRead,
-        HistoryEvents, HistoryOf, HistoryRead, MembersPage, MembersRead, ON_BEHALF, Refusal, ThreadRead, ThreadRecord,
-        ThreadsRead, call,
+        Action, Append, Authority, ConversationRead, ConversationRecord, Head, HistoryBatchRead, HistoryEvents,
+        HistoryOf, HistoryRead, MembersPage, MembersRead, Refusal, ThreadRead, ThreadRecord, ThreadsRead, call,
     },
     limits::{HISTORY_PAGE_MAX, MEMBERS_PAGE_MAX},
 };
@@ -28,10 +27,10 @@ const HEADS_MAX: usize = 16 * 1024;
 impl NodeService {
     pub(super) fn append(&self, from: PeerName, mut append: Box<Append>, trace: Option<Trace>, reply: Responder) {
         in_name_of_its_user(&mut append);
-        if is_on_behalf(from, &append) && self.shared.peers.level() >= ON_BEHALF {
+        if is_on_behalf(from, &append) {
             append.facts.change(|facts| facts.on_behalf = true);
         }
-        if matches!(append.action, Action::Create { .. }) && self.shared.peers.level() >= APP_RULES {
+        if matches!(append.action, Action::Create { .. }) {
             append.facts.change(|facts| facts.default_history = self.shared.config.conversations.history);
         }
         self.write(Request::Append(append), trace, reply);

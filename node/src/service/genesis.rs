@@ -9,10 +9,10 @@ use tertulia_runtime::{
     config::{Config, StoreConfig},
 };
 use tertulia_shard_map::{
-    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount,
+    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, Level, NewNode, NewStore, Rev, Slot, SlotCount,
     StoreId, Topology, TopologyCopy, last_token_after_loss,
 };
-use tertulia_wire::cluster::{Check, Founding, LEVEL, Refusal, Severity, TOPOLOGY, join::StoreRecord};
+use tertulia_wire::cluster::{Check, Founding, Refusal, Severity, join::StoreRecord};
 use tokio::time::timeout;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -33,20 +33,19 @@ const NAME_ALL_STORES: &str = "Nothing was changed: name every store, with init 
 /// Makes a cluster of the configured nodes and stores.
 pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
     let stores = configured_stores(&shared).await?;
-    let cluster = new_cluster(&stores).await?;
-    begin(&shared.raft, &shared.config, cluster, None).await
+    let (cluster, inherited) = new_cluster(&shared, &stores).await?;
+    begin(&shared.raft, &shared.config, cluster, inherited).await
 }
 
 /// Makes a cluster from the stores of one that lost all its nodes.
 pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
     let (cluster, mut inherited) =
         take_over(&shared, &configured_stores(&shared).await?, shared.config.cluster.slots).await?;
-    inherited.topology =
-        (inherited.level >= Some(TOPOLOGY)).then(|| Box::new(void_unknown_tokens(Topology::default())));
-    begin(&shared.raft, &shared.config, cluster, Some(inherited)).await
+    inherited.topology = Some(Box::new(void_unknown_tokens(Topology::default())));
+    begin(&shared.raft, &shared.config, cluster, inherited).await
 }
 
-/// Makes a cluster of this node alone, which has joined by address. It begins at this release's level.
+/// Makes a cluster of this node alone, which has joined by address.
 pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId, Refusal> {
     require_uninitialised(&shared)?;
     let Founding { slots, stores, mut topology, adopts } = founding;
@@ -66,16 +65,13 @@ pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId,
     let open = stores.iter().filter_map(|store| Some((store.id, shared.stores.get(&store.id)?))).collect();
     let (cluster, inherited) = match adopts {
         true => take_over(&shared, &open, slots).await?,
-        false => (
-            new_cluster(&open).await?,
-            Inherited { slots: Vec::new(), revs_from: Rev::ZERO, level: None, topology: None },
-        ),
+        false => new_cluster(&shared, &open).await?,
     };
     if adopts {
         topology = void_unknown_tokens(topology);
     }
     topology.joined = [(shared.node, JoinedNode { secret, token: None })].into();
-    let inherited = Some(Inherited { level: Some(LEVEL), topology: Some(Box::new(topology)), ..inherited });
+    let inherited = Some(Inherited { topology: Some(Box::new(topology)), ..inherited });
     let join = &shared.config.join;
     let node =
         NewNode { id: shared.node, address, home_store: join.home_store.unwrap_or(home.id), weight: join.weight };
@@ -104,8 +100,8 @@ async fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
     }
 }
 
-/// Returns a new cluster id. Refused if a store already belongs to a cluster, or does not say whether it does.
-async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
+/// Returns a new cluster's id and first state. Refused if a store already belongs to a cluster, or does not say whether it does.
+async fn new_cluster(shared: &Shared, stores: &OpenStores) -> Result<(ClusterId, Inherited), Refusal> {
     for (id, store) in stores {
         let reason = match timeout(READ_TIMEOUT, store.former()).await.unwrap_or(Err(StoreError::Unavailable(None))) {
             Ok(None) => continue,
@@ -118,7 +114,13 @@ async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
         };
         return Err(Refusal::Invalid(reason));
     }
-    Ok(new_cluster_id())
+    let level = Some(first_level(shared, None)?);
+    Ok((new_cluster_id(), Inherited { slots: Vec::new(), revs_from: Rev::ZERO, level, topology: None }))
+}
+
+fn first_level(shared: &Shared, recorded: Option<Level>) -> Result<Level, Refusal> {
+    let connected = shared.peer_versions.processes().into_iter().map(|process| process.level);
+    stored_level::first(recorded, connected.chain(shared.config.cluster.level_max)).map_err(Refusal::Invalid)
 }
 
 /// Transfers the stores to their cluster's successor. Safe to repeat after an interruption.
@@ -134,10 +136,7 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     // Two restores of one backup, such as a staging copy, must not be able to take each other's stores.
     let step = xxh3_64(shared.setup.report.address.as_deref().unwrap_or_default().as_bytes()) as u32;
     let (from, cluster) = former_and_next_id(&formers, slots, step).map_err(Refusal::Invalid)?;
-    let recorded = formers.values().filter_map(|former| former.level).max();
-    let connected = shared.peer_versions.processes().into_iter().map(|process| process.level);
-    let level = stored_level::inherited(recorded, connected.chain(shared.config.cluster.level_max))
-        .map_err(Refusal::Invalid)?;
+    let level = first_level(shared, formers.values().filter_map(|former| former.level).max())?;
     let mut holdings = Vec::new();
     for id in formers.keys() {
         holdings.push(stores[id].holdings().await.map_err(refuse(*id))?);
@@ -254,7 +253,7 @@ pub async fn begin(
     raft: &Raft,
     config: &Config,
     cluster: ClusterId,
-    inherited: Option<Inherited>,
+    inherited: Inherited,
 ) -> Result<ClusterId, Refusal> {
     let store =
         |(&id, store): (&StoreId, &StoreConfig)| NewStore { id, name: store.name.clone(), weight: store.weight };
@@ -264,7 +263,8 @@ pub async fn begin(
         let address = node.cluster_address.to_string();
         nodes.push(NewNode { id, address, home_store: node.home_store, weight: node.weight });
     }
-    create(raft, Change::Genesis { cluster, slots: config.cluster.slots, stores, nodes, inherited }).await
+    create(raft, Change::Genesis { cluster, slots: config.cluster.slots, stores, nodes, inherited: Some(inherited) })
+        .await
 }
 
 async fn create(raft: &Raft, genesis: Change) -> Result<ClusterId, Refusal> {

@@ -7,8 +7,7 @@ use tertulia_shard_map::{Level, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        APP_USERS, Action, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportKey, ImportProfile, Imported,
-        Refusal,
+        Action, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportKey, ImportProfile, Imported, Refusal,
     },
 };
 
@@ -21,7 +20,7 @@ const RETRY_AFTER_MS: u64 = 50;
 
 impl NodeService {
     pub(super) fn import(&self, import: Box<Import>, trace: Option<Trace>, reply: Responder) {
-        let needed = import.entries.iter().map(ImportEntry::level).fold(APP_USERS, Level::max);
+        let needed = import.entries.iter().map(ImportEntry::level).max().unwrap_or_default();
         match self.require_level(needed).and_then(|()| self.admit(&import)) {
             Ok(()) => self.write(Request::Import(import), trace, reply),
             Err(refusal) => reply.refuse(refusal),

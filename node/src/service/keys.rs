@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{ShardMap, Slot};
 use tertulia_wire::{
-    Open,
-    cluster::{CallReply, InvalidKeys, KeyDeviceRecord, KeysFound, KeysRead, READING, Refusal},
+    cluster::{CallReply, InvalidKeys, KeyDeviceRecord, KeysFound, KeysRead, Refusal},
     limits::{BACKUP_PAGE_MAX, DEVICE_QUEUE_PAGE_MAX},
 };
 
@@ -32,18 +31,11 @@ pub(super) fn invalid(keys: InvalidKeys) -> Refusal {
 }
 
 pub(super) async fn devices(
-    shared: Arc<Shared>,
+    _: Arc<Shared>,
     store: Arc<Store>,
     users: Vec<ServedUser>,
 ) -> Result<Vec<KeyDeviceRecord>, StoreError> {
-    let mut devices = store.key_devices(&users).await?;
-    // An older router cannot decode a record that has details.
-    if shared.peers.level() < READING {
-        for device in &mut devices {
-            device.details = Open::default();
-        }
-    }
-    Ok(devices)
+    store.key_devices(&users).await
 }
 
 pub(super) async fn find(

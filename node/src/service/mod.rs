@@ -243,9 +243,9 @@ impl Service for NodeService {
         self.dispatch(from, trace, call, reply);
     }
 
-    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
+    fn introduced(&self, from: &Connection, introduction: &Introduction) -> Result<(), Dismissal> {
         self.shared.peer_versions.record_connection(from, introduction);
-        let level = introduction.map_or(Level::ZERO, |it| it.level);
+        let level = introduction.level;
         let Some(reason) = self.shared.map.borrow().as_ref().and_then(|map| dismissal(map, from, level)) else {
             return Ok(());
         };
@@ -308,7 +308,7 @@ impl Shared {
     }
 
     fn levels(&self, cluster: Level) -> Levels {
-        let version = Some(env!("CARGO_PKG_VERSION").to_owned());
+        let version = env!("CARGO_PKG_VERSION").to_owned();
         let own = ProcessLevel { name: PeerName::Node(self.node).to_string(), version, level: LEVEL };
         let processes = std::iter::once(own).chain(self.peer_versions.processes());
         Levels { level: cluster, processes: processes.collect() }

@@ -2,29 +2,19 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::{PeerName, rpc::Responder};
+use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{
-        APP_OWNERSHIP, CallReply, ENCRYPTION_POLICY, ERASURES_PAGE_MAX, ErasedRows, PersonalCall, PersonalJobKind,
-        PersonalReply, Refusal,
-    },
+    cluster::{CallReply, ERASURES_PAGE_MAX, ErasedRows, PersonalCall, PersonalJobKind, PersonalReply, Refusal},
 };
 
 use super::{NodeService, Shared};
 use crate::{cluster::slots::Serving, store::EventFilter};
 
 impl NodeService {
-    pub(super) fn personal_call(&self, from: PeerName, trace: Option<Trace>, call: PersonalCall, reply: Responder) {
+    pub(super) fn personal_call(&self, trace: Option<Trace>, call: PersonalCall, reply: Responder) {
         let Some(map) = self.shared.map.borrow().clone() else { return reply.refuse(Refusal::NotInitialised) };
-        if map.level() < call.level() {
-            // A router makes this call only at the required level, so this node's map is stale. Let the router retry.
-            if from != PeerName::Operator {
-                return reply.refuse(Refusal::NotServing);
-            }
-            return reply.refuse(Refusal::NotAllowed(format!("this needs a cluster at level {}", call.level())));
-        }
         let served = match call {
             PersonalCall::Erased => {
                 return reply.send(CallReply::Personal(PersonalReply::Erased(self.shared.personal.erased())));
@@ -114,16 +104,7 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
             let users = (first, UserId::from_u128(u128::MAX));
             store.personal_jobs(owned, PersonalJobKind::Erasure, users).await.map(PersonalReply::Jobs)
         }
-        PersonalCall::Conversations { user, after, .. } => {
-            store.involvements(owned, user, after).await.map(|mut answer| {
-                if let PersonalReply::Conversations { found, .. } = &mut answer
-                    && shared.peers.level() < APP_OWNERSHIP
-                {
-                    found.iter_mut().for_each(|it| it.banned_at_ms = None);
-                }
-                answer
-            })
-        }
+        PersonalCall::Conversations { user, after, .. } => store.involvements(owned, user, after).await,
         PersonalCall::Events { conversation, user, after } => {
             store.stretch(owned, EventFilter::SentBy(user), conversation, after).await
         }
@@ -136,12 +117,7 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
         PersonalCall::Reports { user, after } => {
             store.own_reports(owned, user, after).await.map(PersonalReply::Reports)
         }
-        PersonalCall::Parties { conversation } => store.parties(owned, conversation).await.map(|mut parties| {
-            if shared.peers.level() < ENCRYPTION_POLICY {
-                parties.iter_mut().for_each(|party| party.must_encrypt = false);
-            }
-            PersonalReply::Parties(parties)
-        }),
+        PersonalCall::Parties { conversation } => store.parties(owned, conversation).await.map(PersonalReply::Parties),
         _ => return Err(Refusal::Internal),
     };
     answer.map(CallReply::Personal).map_err(|error| shared.refusal(&error))

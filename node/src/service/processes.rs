@@ -12,7 +12,7 @@ use tertulia_shard_map::{Change, StoreLocation, TopologyChange};
 use tertulia_wire::{
     Trace,
     cluster::{
-        CallReply, PROBES, ProcessCall, ProcessEntry, ProcessFacts, ProcessReply, RecoveredState, Refusal,
+        CallReply, ProcessCall, ProcessEntry, ProcessFacts, ProcessReply, RecoveredState, Refusal,
         call::{Request as _, processes::PlanRecovery},
     },
 };
@@ -91,8 +91,7 @@ impl Shared {
         let sessions = Some(self.mailboxes.sessions());
         let mut own = ProcessFacts { sessions, ..self.setup.facts(&self.config, &self.endpoint) };
         own.troubles.extend(self.refused_writes().into_iter().chain(self.losses.check()));
-        let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
-        let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
+        let others = async { if with_others { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
         let (own, mut facts) = tokio::join!(self.redis.add_location(own), others);
         let own =
             ProcessEntry { name: self.setup.name().to_string(), report: self.setup.report.clone(), facts: Some(own) };

@@ -21,7 +21,7 @@ pub(super) struct CommandCaller {
     pub user: UserId,
     pub slot: Slot,
     pub serving: Serving,
-    /// The sign-in and time of the command. Below level 4, routers do not send it, and it has its default value.
+    /// The sign-in and time of the command. A search that the previous release relays has the default value.
     pub origin: RelayOrigin,
 }
 

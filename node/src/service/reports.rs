@@ -8,7 +8,6 @@ use tertulia_shard_map::{ReportId, Slot, StoreId};
 use tertulia_wire::{
     Trace,
     client::{CreateReport, Reply, ReportTarget, Reported},
-    cluster::COUNTS,
     cluster::{
         Append, CallReply, Refusal, Remove, ReportCall, ReportOrder, ReportPosition, ReportReply, ReportsRead, Resolve,
     },
@@ -92,9 +91,7 @@ impl SlotReports {
                 store.removals(slot, epoch, user).await.map(ReportReply::Removals).map_err(refusal)
             }
             ReportCall::Written(read) => {
-                let mut page = store.written(slot, epoch, &read).await.map_err(refusal)?;
-                page.reactions.retain(|_| self.shared.peers.level() >= COUNTS);
-                Ok(ReportReply::Written(page))
+                store.written(slot, epoch, &read).await.map(ReportReply::Written).map_err(refusal)
             }
         }
     }

@@ -8,12 +8,12 @@ use futures_util::future::join_all;
 use tertulia_connect::StoreUse;
 use tertulia_runtime::{
     PeerName,
-    diagnosis::{self, Statuses, answering, is_problem, supporting},
+    diagnosis::{self, Statuses, answering, is_problem},
     rpc::{CallError, CallOptions},
 };
 use tertulia_shard_map::{NodeId, ShardMap};
 use tertulia_wire::cluster::{
-    Check, CheckScope, MONITOR, NodeStatus,
+    Check, CheckScope, NodeStatus,
     call::{self, Request},
 };
 
@@ -33,7 +33,6 @@ impl Shared {
         if checker == self.node {
             return Some(Round::Checked(self.check_cluster(&map).await));
         }
-        supporting(&[self.status_of(checker).await], MONITOR).first()?;
         self.ask_node(checker, call::processes::Monitor).await.ok().map(Round::Copied)
     }
 
@@ -63,13 +62,13 @@ impl Shared {
             let describe = self.ask_node(node, call::processes::Describe { with_others: false });
             Some((node, tokio::try_join!(self.ask_node(node, CheckScope::Machine), describe).ok()?))
         };
-        let reports = join_all(supporting(&statuses, MONITOR).into_iter().map(report)).await;
+        let reports = join_all(diagnosis::reachable(&statuses).into_iter().map(report)).await;
         let (mut machines, mut entries) = (BTreeMap::new(), Vec::new());
         for (node, (machine, described)) in reports.into_iter().flatten() {
             machines.insert(node, machine);
             entries.extend(described);
         }
-        // Nodes of an earlier release do not describe their machine, so assume that each has a certificate issuer.
+        // Assume that a node whose description is late has a certificate issuer.
         let issuers = diagnosis::issuers(&machines).len() + answering(&statuses).count() - machines.len();
         let processes = diagnosis::list_processes(&statuses, entries.into_iter());
         [

@@ -9,7 +9,8 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    LOG_READ_TIMEOUT, Store, StoreError, TakenSlot, conversation_from, counter, event_column, event_from, slot_column,
+    LOG_READ_TIMEOUT, Store, StoreError, TakenSlot, connections::planned::planned, conversation_from, counter,
+    event_column, event_from, slot_column,
 };
 
 /// Uses the primary key.
@@ -131,9 +132,9 @@ impl Store {
     ) -> Result<(WebhookPage, Vec<Row>), StoreError> {
         let reading = async {
             let (client, number) = (self.loader().await?, slot_column(slot));
-            let end = self.layout().planned(&client, END, number).await?;
+            let end = planned(&client, END, number).await?;
             let end: Option<Uuid> = client.query_one(&end, &[&number]).await?.try_get(0)?;
-            let statement = self.layout().planned(&client, sql, number).await?;
+            let statement = planned(&client, sql, number).await?;
             let first: [&(dyn ToSql + Sync); 3] = [&number, &event_column(after), &i64::from(limit)];
             let rows = client.query(&statement, &[&first, more].concat()).await?;
             drop(client);

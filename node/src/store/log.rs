@@ -20,6 +20,7 @@ use uuid::Uuid;
 
 use super::{
     DIRECT, LOG_READ_TIMEOUT, Store, StoreError,
+    connections::planned::planned,
     conversation::conversations::{NEWEST_EVENTS, role},
     conversation::history::size,
     conversation::record::{RECORD_COLUMNS, open, record, record_columns},
@@ -149,7 +150,7 @@ impl Store {
     async fn read_log(&self, slot: Slot, after: EventId, limit: u32) -> Result<Vec<LogEntry>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = self.layout().planned(&client, LOG, slot).await?;
+        let statement = planned(&client, LOG, slot).await?;
         let rows = client.query(&statement, &[&slot, &event_column(after), &i64::from(limit)]).await?;
         let mut found = rows.iter().map(found).collect::<Result<Vec<Found>, StoreError>>()?;
         // Only a user's newest standing is stored, and it may have replaced the one that started their following. So
@@ -178,13 +179,13 @@ impl Store {
         let mut member_rows = Vec::new();
         for (sql, groups) in [(MEMBERS, to_all), (FOLLOWERS, groups(&|it| it.is_announcement))] {
             if !groups.is_empty() {
-                let statement = self.layout().planned(&client, sql, slot).await?;
+                let statement = planned(&client, sql, slot).await?;
                 member_rows.extend(client.query(&statement, &[&slot, &groups]).await?);
             }
         }
         if !named.is_empty() {
             let (conversations, users): (Vec<Uuid>, Vec<Uuid>) = named.into_iter().unzip();
-            let statement = self.layout().planned(&client, NAMED, slot).await?;
+            let statement = planned(&client, NAMED, slot).await?;
             member_rows.extend(client.query(&statement, &[&slot, &conversations, &users]).await?);
         }
         for row in member_rows {
@@ -197,7 +198,7 @@ impl Store {
             members.entry(conversation_from(row.try_get(0)?)).or_default().insert(user_from(row.try_get(1)?), span);
         }
         if !to_senders.is_empty() {
-            let statement = self.layout().planned(&client, SENDERS, slot).await?;
+            let statement = planned(&client, SENDERS, slot).await?;
             for row in client.query(&statement, &[&slot, &to_senders, &(NEWEST_EVENTS as i64)]).await? {
                 senders.entry(conversation_from(row.try_get(0)?)).or_default().push(user_from(row.try_get(1)?));
             }

@@ -37,10 +37,11 @@ use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
 pub use connections::failures::WriteFailure;
+pub use connections::look_up::across_slots;
 pub use connections::meter::{PoolUse, StoreMeter};
 pub use connections::of_users::{HOT_USER_STATEMENTS, ServedUser};
 pub use connections::open::{PerStore, Stores};
-pub use connections::planned::PLANNING;
+pub use connections::planned::{PLANNING, of_slot};
 use connections::standby::Standbys;
 use connections::turns::{Turn, Turns};
 pub use conversation::conversations::{
@@ -82,7 +83,6 @@ pub use ownership::adopt::{Holdings, StoredSlots};
 pub use ownership::backfill::BackfillItem;
 pub use ownership::fence::TakenSlot;
 pub use ownership::lease::{LeaseRequest, LeaseSession, StoredLease};
-pub use ownership::schema::Layout;
 pub use user::blocks::{BlockKey, ServedPair, StoredBlock, WatchPair};
 pub use user::direct::Candidate;
 pub use user::inbox::{
@@ -162,7 +162,7 @@ pub struct Store {
     unwritten_marks: UnwrittenMarks,
     unread_counts: user::unread_counts::UnreadCounts,
     lane_clients: Arc<connections::idle::LaneClients>,
-    has_shared_tables: Arc<AtomicBool>,
+    is_migrated: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
     failures: Arc<parking_lot::Mutex<connections::failures::RecentFailures>>,
     sightings: Arc<parking_lot::Mutex<health::slow_faults::Sightings>>,
@@ -224,7 +224,7 @@ impl Store {
             lane_clients: Arc::default(),
             failures: Arc::default(),
             sightings: Arc::default(),
-            has_shared_tables: Arc::default(),
+            is_migrated: Arc::default(),
             copies_wanted: Live::new(1),
         })
     }

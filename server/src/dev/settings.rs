@@ -125,7 +125,7 @@ mod tests {
             let error = check_overrides(&[set.to_owned()]).unwrap_err().to_string();
             assert!(error.contains("chooses this itself") && !error.contains("secret"), "{error}");
         }
-        check_overrides(&["router.hold_ms=100".to_owned(), "cluster.level_max=8".to_owned()]).unwrap();
+        check_overrides(&["router.hold_ms=100".to_owned(), "cluster.level_max=19".to_owned()]).unwrap();
     }
 
     #[test]

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    ClusterId, Epoch, Incarnation, JoinTokenId, Level, MAX_DSN_BYTES, MAX_JOIN_TOKENS, MAX_MOVES, MAX_NAME_BYTES,
-    MAX_NODES, MAX_RETIRED_IDS, MAX_SLOTS_PER_MOVE, MAX_STORES, MoveId, MoveStep, NodeId, Slot, StoreId,
+    ClusterId, Epoch, Incarnation, JoinTokenId, MAX_DSN_BYTES, MAX_JOIN_TOKENS, MAX_MOVES, MAX_NAME_BYTES, MAX_NODES,
+    MAX_RETIRED_IDS, MAX_SLOTS_PER_MOVE, MAX_STORES, MoveId, MoveStep, NodeId, Slot, StoreId,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -85,8 +85,6 @@ pub enum ChangeRefused {
     MoveIsAt { id: MoveId, step: MoveStep },
     #[error("no change: the shard map is already in that state")]
     Unchanged,
-    #[error("this needs level {0}: upgrade all processes, and raise cluster.level_max if it is set")]
-    LevelTooLow(Level),
     #[error("invalid zone for node {0}: expected 1 to {MAX_NAME_BYTES} letters, digits, '.', '_' and '-'")]
     BadZone(NodeId),
     #[error(

@@ -177,7 +177,6 @@ fn a_map_with_a_level_matches_its_current_and_legacy_encodings() {
     let map = smallest_map();
     let raised = after(&map, &Change::RaiseLevel { to: Level::new(1) });
     is_sent_as(&raised, &[b"\x9a", CLUSTER, b"\x03\x01", MEMBERS, b"\x91\x93\x01\x01\x01\x90\x90\x80\x01"]);
-    is_sent_as(&raised.without_level(), &[b"\x98", CLUSTER, b"\x03\x01", MEMBERS, b"\x91\x93\x01\x01\x01\x90\x90"]);
 }
 
 /// The map of a cluster that has adopted another's stores.
@@ -196,7 +195,6 @@ fn a_map_over_existing_stores_matches_its_current_and_legacy_encodings() {
     let map = inherited_map(300);
     let of_first_release = [CLUSTER, b"\x01\x01", MEMBERS, b"\x91\x93\x01\x01\x01\x90\x90"].concat();
     is_sent_as(&map, &[b"\x9b", &of_first_release, b"\x80\0\xcd\x01\x2c"]);
-    is_sent_as(&map.without_level(), &[b"\x98", &of_first_release]);
 }
 
 #[test]

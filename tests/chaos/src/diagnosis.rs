@@ -80,8 +80,7 @@ impl Symptoms {
             | Kind::FailingFsyncStore
             | Kind::KillPrimary
             | Kind::KillPatroni
-            | Kind::SwitchPrimary
-            | Kind::ConvertStore => return None,
+            | Kind::SwitchPrimary => return None,
         };
         Some(Self { words: words.iter().map(ToString::to_string).collect(), alerts })
     }
@@ -95,8 +94,7 @@ pub struct Diagnosis {
 
 impl Diagnosis {
     pub async fn start(cluster: &Cluster) -> Self {
-        // Routers and workers run their checks only from the newest level on.
-        cluster.wait_for_level().await;
+        // Routers and workers report their findings once they have connected.
         let is_complete =
             |found: &Vec<String>| found.iter().any(|it| it.contains("sign-in") && it.contains(", router-"));
         let found = eventually_within("the findings of both routers", WITHIN, async || {

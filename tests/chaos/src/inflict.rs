@@ -105,7 +105,6 @@ impl Run<'_> {
                 self.hold(planned).await;
                 hosts.mend();
             }
-            Kind::ConvertStore => self.convert(planned.store).await?,
             Kind::MoveSlots => self.end_move(self.begin_move(victim).await?).await?,
             Kind::MoveSlotsKillNode => {
                 let moving = self.begin_move(victim).await?;

@@ -94,7 +94,7 @@ impl Options {
         let comes_unasked = |kind: &Kind| {
             let needs_other_cluster =
                 matches!(kind.needs(), Need::Machines | Need::RedisCluster) || kind.needs_joining();
-            !needs_other_cluster && *kind != Kind::ConvertStore && (self.diagnose || !kind.is_for_diagnosis())
+            !needs_other_cluster && (self.diagnose || !kind.is_for_diagnosis())
         };
         let unasked = || Kind::value_variants().iter().copied().filter(comes_unasked).collect();
         let mut kinds: Vec<Kind> = if named { self.faults.clone() } else { unasked() };

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use tertulia_test_support::Member;
 use tokio::{task::spawn_blocking, time::sleep};
 
@@ -22,15 +22,6 @@ const ACTIVITY: &str = "SELECT coalesce(string_agg(concat_ws(' | ', pid, backend
      WHERE application_name LIKE '%move%' OR backend_type LIKE 'logical%' OR xact_start < now() - interval '5 s'";
 
 impl Run<'_> {
-    pub async fn convert(&mut self, store: u32) -> anyhow::Result<()> {
-        let mut command = self.cluster.binary("tertuliactl");
-        command.args(["store", "convert", &store.to_string(), "--yes"]);
-        let output = spawn_blocking(move || command.output()).await?.context("failed to start tertuliactl")?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        self.course.note(String::from_utf8_lossy(&output.stdout).trim_end().to_owned());
-        Ok(())
-    }
-
     /// The slots of a node begin to move to the store that has fewer.
     pub async fn begin_move(&self, node: Member) -> anyhow::Result<Child> {
         let Member::Node(id) = node else { bail!("{node} has no slots") };

@@ -87,8 +87,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     };
     let redis = if needs(Need::RedisCluster) { Some(RedisServers::cluster().await) } else { None };
     let cluster = cluster.set_all(redis.as_ref().map(RedisServers::settings).unwrap_or_default());
-    let cluster =
-        if faults.contains(&Kind::ConvertStore) { cluster.start_unconverted().await } else { cluster.start().await };
+    let cluster = cluster.start().await;
     let diagnosis = if options.diagnose { Some(Diagnosis::start(&cluster).await) } else { None };
     let routers = (1..=ROUTERS).map(|id| cluster.address(Member::Router(id))).collect();
     let chat = Chat::start(&options.crowd, routers, options.time()).await?;

@@ -80,8 +80,6 @@ pub enum Kind {
     CutOffPrimary,
     /// The standby becomes the primary on purpose.
     SwitchPrimary,
-    /// A store gets the current layout. Only if it is named: the stores then begin with that of 0.2.0.
-    ConvertStore,
     /// Both routers go, one by SIGKILL, and new ones join by address. Only if it is named, as the next: routers then have no
     /// sections, and certificates that last a few seconds.
     ReplaceRouters,
@@ -141,7 +139,6 @@ impl Kind {
             | Self::KillPatroni
             | Self::KillPrimaryAndPatroni
             | Self::CutOffPrimary
-            | Self::ConvertStore
             | Self::ReplaceRouters
             | Self::ExpireCertificate
             | Self::KillMajority
@@ -181,7 +178,6 @@ impl Kind {
             | Self::SpoilPush
             | Self::MoveSlots
             | Self::MoveSlotsKillNode
-            | Self::ConvertStore
             | Self::ReplaceRouters
             | Self::ExpireCertificate
             | Self::KillMajority
@@ -356,7 +352,6 @@ impl Iterator for Schedule {
             | Kind::KillPatroni
             | Kind::KillPrimaryAndPatroni
             | Kind::CutOffPrimary
-            | Kind::ConvertStore
             | Kind::SwitchPrimary => (Member::Postgres, Duration::ZERO),
         };
         Some(Planned { kind, victim, other, store, severity, seed, hold, pause: self.every })

@@ -13,8 +13,8 @@ use tertulia_node::{
     log::append::{Details, Journal, JournalSettings, Log, Moment, Request},
     mailbox::fold::{EventFacts, apply, stand},
     store::{
-        AppendBatch, BlockKey, Consumer, ConversationKey, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, Stamp,
-        Store, StoredInboxRow, Writer, entry::LogEntry,
+        AppendBatch, BlockKey, Consumer, ConversationKey, FoldBatch, InboxKey, LaneConnection, LaneId, Stamp, Store,
+        StoredInboxRow, Writer, entry::LogEntry,
     },
 };
 use tertulia_shard_map::{
@@ -73,7 +73,7 @@ impl Replay {
     pub async fn start(dsn: &str) -> anyhow::Result<Self> {
         let writer = Writer { node: NodeId::new(1), incarnation: Incarnation::new(1) };
         let (store, slots) = (Store::new(StoreId::new(1), dsn, writer, 2)?, SlotCount::try_from(u32::from(SLOTS))?);
-        store.prepare(Stamp { cluster: ClusterId::from_u128(1), slots }, Layout::Shared).await?;
+        store.prepare(Stamp { cluster: ClusterId::from_u128(1), slots }).await?;
         let [mut lane, mut inbox_lane] =
             [LaneId::append(0), LaneId::FOLD].map(|id| LaneConnection::new(store.clone(), id));
         lane.reopen().await?;

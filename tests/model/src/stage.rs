@@ -11,7 +11,7 @@ use std::{
 use futures_util::{StreamExt, stream};
 use serde_json::{Value, json};
 use tertulia_shard_map::{SlotCount, UserId};
-use tertulia_test_support::{Builder, Cluster, Member, eventually_within, target_folder};
+use tertulia_test_support::{Builder, Cluster, Member, target_folder};
 use tokio_postgres::{Row, types::ToSql};
 
 use crate::{
@@ -66,16 +66,6 @@ pub fn small() -> Builder {
     builder.set("auth.api_keys.test", API_KEY_HASH).set("node.fanout_limit", FANOUT_LIMIT).set("log.level", "warn")
 }
 
-/// The harness's own wait signs in without a team. This request needs no user, and is held until a router has the level of teams.
-async fn wait_for_level(cluster: &Cluster) {
-    let path = format!("/v1/app/directory/users?team={OWN_TEAM}");
-    for router in cluster.members().into_iter().filter(|it| matches!(it, Member::Router(_))) {
-        let is_taken =
-            async || cluster.ask_as(API_KEY, router, "GET", &path, None).await.ok().filter(|it| it.status == 200);
-        eventually_within("the level of teams", Duration::from_secs(TIMEOUT_S), is_taken).await;
-    }
-}
-
 impl Stage {
     /// For plans like this one.
     pub async fn start(plan: &[Step]) -> Self {
@@ -115,7 +105,6 @@ impl Stage {
             builder = builder.set(&key("action"), list).set(&key("words"), list);
         }
         let (cluster, copy) = tokio::join!(builder.start(), base().start());
-        tokio::join!(wait_for_level(&cluster), wait_for_level(&copy));
         let timeout_s = env::var("MODEL_PATIENCE_S").map_or(TIMEOUT_S, |it| it.parse().expect("a number of seconds"));
         Self {
             stores: [cluster.sql(1).await, cluster.sql(2).await],

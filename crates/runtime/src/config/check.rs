@@ -11,6 +11,8 @@ use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 
 use tertulia_wire::limits::CLIENT_INFO_BYTES;
 
+use tertulia_wire::cluster::OLDEST;
+
 use super::{BucketCredentials, Config, ConfigError, Problem, secret_files::SecretFile, tree::Node};
 
 const MILLISECONDS_MAX: u64 = 600_000;
@@ -79,6 +81,10 @@ impl Config {
     }
 
     fn check_topology(&self, check: &Check<'_>) -> Result<(), ConfigError> {
+        if let Some(level) = self.cluster.level_max.filter(|level| *level < OLDEST) {
+            let expected = format!("at least {OLDEST}: an upgrade from a lower level cannot be rolled back");
+            return check.refuse("cluster.level_max", &level.to_string(), &expected);
+        }
         let joins = !self.join.seeds.is_empty();
         if self.stores.is_empty() && !joins {
             return check.refuse_because(

@@ -87,7 +87,7 @@ fn parse(text: &str) -> Result<Pattern, &'static str> {
         (_, None) | ("http", Some(80)) | ("https", Some(443)) => String::new(),
         (_, Some(port)) => format!(":{port}"),
     };
-    let ipv6 = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')?.parse::<std::net::Ipv6Addr>().ok());
+    let ipv6 = host.strip_circumfix('[', ']').and_then(|host| host.parse::<std::net::Ipv6Addr>().ok());
     match (host.strip_prefix("*."), ipv6) {
         (Some(domain), _) if is_name(domain) => {
             Ok(Pattern::Subdomains { before: format!("{scheme}://"), after: format!(".{domain}{port}") })

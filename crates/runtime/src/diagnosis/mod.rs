@@ -11,7 +11,7 @@ use tertulia_wire::cluster::{Check, Severity};
 pub use self::{
     clocks::{ClockReading, check_clocks},
     nodes::{
-        Statuses, answering, cluster_faults, issuers, merge, missing_links, names, needs_issuer, supporting,
+        Statuses, answering, cluster_faults, issuers, merge, missing_links, names, needs_issuer, reachable,
         unserved_slots,
     },
     processes::{Process, REDIS_DATABASE, differences, list_processes, troubles},

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tertulia_shard_map::{Level, NodeId, ShardMap};
+use tertulia_shard_map::{NodeId, ShardMap};
 use tertulia_wire::cluster::{Check, NodeStatus, Severity};
 
 use super::is_problem;
@@ -14,11 +14,9 @@ pub fn answering(statuses: &Statuses) -> impl Iterator<Item = &NodeStatus> {
     statuses.iter().filter_map(|(_, status)| status.as_ref().ok())
 }
 
-/// The nodes that answer, and whose release has this level. Those that have a map come first.
-pub fn supporting(statuses: &Statuses, level: Level) -> Vec<NodeId> {
-    // A node's own level is the first that it lists.
-    let own_level = |status: &NodeStatus| Some(status.levels.as_ref()?.processes.first()?.level);
-    let mut able: Vec<&NodeStatus> = answering(statuses).filter(|status| own_level(status) >= Some(level)).collect();
+/// The nodes that answer. Those that have a map come first.
+pub fn reachable(statuses: &Statuses) -> Vec<NodeId> {
+    let mut able: Vec<&NodeStatus> = answering(statuses).collect();
     able.sort_by_key(|status| status.cluster.is_none());
     able.into_iter().map(|status| status.node).collect()
 }

@@ -11,13 +11,11 @@ use super::{Statuses, answering, some_of};
 /// The name under which processes report the number of their Redis database.
 pub const REDIS_DATABASE: &str = "the database in redis.url";
 
-/// Processes of earlier releases have only the first three fields.
+/// A process that has not described itself has only the first three fields.
 #[derive(Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Process {
     pub process: String,
-    /// Its release; absent for the first one, which does not report it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub version: Option<String>,
+    pub version: String,
     pub level: Level,
     /// A node's cluster port, or a router's client port.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -103,8 +101,11 @@ mod tests {
     use super::*;
 
     fn processes(databases: &[(&str, &str)]) -> Vec<Process> {
-        let seen =
-            |(name, _): &(&str, &str)| ProcessLevel { name: (*name).to_owned(), version: None, level: Level::ZERO };
+        let seen = |(name, _): &(&str, &str)| ProcessLevel {
+            name: (*name).to_owned(),
+            version: String::new(),
+            level: Level::ZERO,
+        };
         let entry = |(name, database): &(&str, &str)| {
             let settings = [(REDIS_DATABASE.to_owned(), (*database).to_owned())].into();
             let facts = (!database.is_empty()).then(|| ProcessFacts { settings, ..ProcessFacts::default() });

@@ -1,4 +1,4 @@
-//! Maintains one connection to one peer: connects, verifies it with a ping, runs it and reconnects.
+//! Maintains one connection to one peer: connects, introduces this process, runs it and reconnects.
 
 use std::{
     collections::HashMap,
@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use tertulia_backoff::Backoff;
 use tertulia_wire::{
     Trace,
-    cluster::{Call, CallReply, CodecError, Frame, Introduction, LEVEL, ONE_WAY, UnknownFrame, Version},
+    cluster::{Call, CallReply, CodecError, Frame, Introduction, LEVEL, ONE_WAY, UnknownFrame},
 };
 use tokio::{
     net::lookup_host,
@@ -234,12 +234,7 @@ async fn connect(
     generation: u64,
 ) -> Result<Session, ConnectError> {
     let (transport, out, into) = open(shared, dialer, address).await?;
-    let first = match transport.version() {
-        Version::V1 | Version::V2 => Call::Ping,
-        Version::V3 | Version::V4 => {
-            Call::Introduce(Introduction { version: env!("CARGO_PKG_VERSION").to_owned(), level: LEVEL })
-        }
-    };
+    let first = Call::Introduce(Introduction { version: env!("CARGO_PKG_VERSION").to_owned(), level: LEVEL });
     let session = Session::start(shared, transport, out, into, generation);
     let answered = async { session.link.send(first, None)?.await };
     let answer = tokio::select! {
@@ -247,7 +242,7 @@ async fn connect(
         lost = session.transport.closed() => return Err(lost.into()),
     };
     match answer {
-        Ok(CallReply::Ping | CallReply::Introduce) => Ok(session),
+        Ok(CallReply::Introduce) => Ok(session),
         Ok(_) => Err(ConnectError::Refused(CallError::Closed)),
         Err(error) => Err(session.transport.close_reason().map_or(ConnectError::Refused(error), ConnectError::Connect)),
     }
@@ -275,7 +270,7 @@ impl Session {
     fn start(shared: &Arc<Shared>, transport: Transport, mut out: Out, into: In, generation: u64) -> Self {
         let link = Arc::new(Link {
             generation,
-            outbox: Outbox::new(QUEUE_BYTES_MAX, transport.version()),
+            outbox: Outbox::new(QUEUE_BYTES_MAX),
             pending: Mutex::new(Pending { calls: HashMap::new(), next_id: 0, closed: false }),
         });
         let mut tasks = JoinSet::new();

@@ -71,7 +71,7 @@ impl Class {
 pub const IDLE_TIMEOUT: Duration = Duration::from_millis(1500);
 /// The interval of the connecting side's keep-alives.
 pub const KEEP_ALIVE: Duration = Duration::from_millis(300);
-/// Longest time from the first packet to the answered ping.
+/// Longest time from the first packet to the answered introduction.
 const CONNECT_TIMEOUT: Duration = IDLE_TIMEOUT;
 /// Calls in flight on one connection, as the calling side counts them; a call beyond fails at once.
 pub const CALLS_IN_FLIGHT_MAX: usize = 32_768;

@@ -10,7 +10,7 @@ use std::{mem, time::Duration};
 
 use bytes::{Bytes, BytesMut};
 use parking_lot::Mutex;
-use tertulia_wire::cluster::{Call, CallReply, CodecError, Frame, Version, encode_frame};
+use tertulia_wire::cluster::{Call, CallReply, CodecError, Frame, encode_frame};
 use tokio::{
     sync::Notify,
     time::{Instant, timeout_at},
@@ -31,8 +31,6 @@ pub(super) struct Outbox {
     readable: Notify,
     drained: Notify,
     limit_bytes: usize,
-    /// The protocol version that the peer understands.
-    version: Version,
 }
 
 #[derive(Debug)]
@@ -61,19 +59,12 @@ pub(super) enum PushError {
 }
 
 impl Outbox {
-    pub fn new(limit_bytes: usize, version: Version) -> Self {
+    pub fn new(limit_bytes: usize) -> Self {
         let state = State { buffer: BytesMut::with_capacity(CAPACITY_MIN), closed: false, lingers_until: None };
-        Self { state: Mutex::new(state), readable: Notify::new(), drained: Notify::new(), limit_bytes, version }
+        Self { state: Mutex::new(state), readable: Notify::new(), drained: Notify::new(), limit_bytes }
     }
 
     pub fn push(&self, frame: &Frame, bound: Bound) -> Result<(), PushError> {
-        if self.version < Version::NEWEST {
-            return self.push_as_it_is(&frame.for_version(self.version), bound);
-        }
-        self.push_as_it_is(frame, bound)
-    }
-
-    fn push_as_it_is(&self, frame: &Frame, bound: Bound) -> Result<(), PushError> {
         let mut state = self.state.lock();
         if state.closed {
             return Err(PushError::Closed);
@@ -168,17 +159,17 @@ const fn can_wait(frame: &Frame) -> bool {
 mod tests {
     use std::assert_matches;
 
-    use tertulia_wire::{SpanId, Trace, TraceId, cluster::decode_frame};
+    use tertulia_wire::cluster::decode_frame;
 
     use super::*;
 
     fn call(id: u64) -> Frame {
-        Frame::Call { id, trace: None, call: Call::Ping }
+        Frame::Call { id, trace: None, call: Call::Load }
     }
 
     #[tokio::test]
     async fn queued_frames_are_written_as_one_batch_in_order() {
-        let outbox = Outbox::new(1024, Version::NEWEST);
+        let outbox = Outbox::new(1024);
         for id in 0..3 {
             outbox.push(&call(id), Bound::Limited).unwrap();
         }
@@ -191,7 +182,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_deferrable_frame_is_sent_with_the_next_write_or_after_the_linger_time() {
-        let (outbox, start) = (Outbox::new(1024, Version::NEWEST), Instant::now());
+        let (outbox, start) = (Outbox::new(1024), Instant::now());
         let deferrable = Frame::Answer { id: 1, answer: CallReply::Typing };
         for _ in 0..2 {
             outbox.push(&deferrable, Bound::Limited).unwrap();
@@ -209,24 +200,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_frame_for_an_older_peer_is_downgraded_to_its_protocol_version() {
-        let trace = |span| TraceId::new(1).map(|id| Trace { span, ..Trace::from(id) });
-        let ping = |trace| Frame::Call { id: 1, trace, call: Call::Ping };
-        let (sampled, plain) = (ping(trace(SpanId::new(2))), ping(trace(None)));
-        for (version, expected) in [(Version::V1, &plain), (Version::V2, &sampled)] {
-            let outbox = Outbox::new(1024, version);
-            outbox.push(&sampled, Bound::Limited).unwrap();
-            let mut batch = BytesMut::from(outbox.next_batch().await.unwrap());
-            assert_eq!(decode_frame(&mut batch).unwrap().as_ref(), Some(expected));
-        }
-    }
-
-    #[tokio::test]
     async fn a_full_outbox_rejects_calls_but_accepts_answers_until_it_is_drained() {
-        let outbox = Outbox::new(16, Version::NEWEST);
+        let outbox = Outbox::new(16);
         while outbox.push(&call(1), Bound::Limited).is_ok() {}
         assert_matches!(outbox.push(&call(1), Bound::Limited), Err(PushError::Full));
-        outbox.push(&Frame::Answer { id: 1, answer: CallReply::Ping }, Bound::Unlimited).unwrap();
+        outbox.push(&Frame::Answer { id: 1, answer: CallReply::Detach }, Bound::Unlimited).unwrap();
         outbox.next_batch().await.unwrap();
         outbox.below_limit().await;
         outbox.push(&call(1), Bound::Limited).unwrap();
@@ -234,7 +212,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_closed_outbox_rejects_new_frames_and_still_yields_the_queued_ones() {
-        let outbox = Outbox::new(1024, Version::NEWEST);
+        let outbox = Outbox::new(1024);
         outbox.push(&call(1), Bound::Limited).unwrap();
         outbox.close();
         assert_matches!(outbox.push(&call(2), Bound::Limited), Err(PushError::Closed));

@@ -40,11 +40,11 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 /// Handles the RPC calls that a process receives from its peers.
 pub trait Service: Send + Sync + 'static {
     /// Handles one call. It runs inline in the connection's reader, in call order, so it must not block: pass slow work
-    /// to a task, together with `reply`. Pings and introductions never get here.
+    /// to a task, together with `reply`. Introductions never get here.
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder);
 
-    /// Called before a peer's first call. `introduction` is `None` for a release that sends none.
-    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
+    /// Called before a peer's first call.
+    fn introduced(&self, from: &Connection, introduction: &Introduction) -> Result<(), Dismissal> {
         let (_from, _introduction) = (from, introduction);
         Ok(())
     }
@@ -237,7 +237,7 @@ impl Server {
                 token,
                 end: OnceLock::new(),
                 class,
-                outbox: Outbox::new(QUEUE_BYTES_MAX, transport.version()),
+                outbox: Outbox::new(QUEUE_BYTES_MAX),
                 closing: CancellationToken::new(),
                 in_flight: AtomicUsize::new(0),
                 answered: Notify::new(),
@@ -372,19 +372,15 @@ async fn read_calls(
             };
             connection.has_room().await;
             match &call {
-                Call::Introduce(introduction) => service.introduced(connection, Some(introduction))?,
-                // Peers of Tertulia's first release begin with a ping instead of an introduction. Answer the ping
-                // without checking their version: they log why they were rejected only once the ping has succeeded.
-                Call::Ping => {}
-                _ if !is_introduced => service.introduced(connection, None)?,
+                Call::Introduce(introduction) => service.introduced(connection, introduction)?,
+                _ if !is_introduced => return Err(ReadFrameError::Unexpected),
                 _ => {}
             }
-            is_introduced |= !matches!(call, Call::Ping);
+            is_introduced = true;
             inner.in_flight.fetch_add(1, Ordering::Relaxed);
             let kind = call.kind();
             let reply = Responder { connection: inner.clone(), id, kind, started: Instant::now(), answered: false };
             match call {
-                Call::Ping => reply.send(CallReply::Ping),
                 Call::Introduce(_) => reply.send(CallReply::Introduce),
                 call => service.call(connection, trace, call, reply),
             }

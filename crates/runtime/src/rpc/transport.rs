@@ -14,7 +14,6 @@ use quinn::{
     ApplicationClose, ConnectionError, RecvStream, SendStream, VarInt, WriteError, crypto::rustls::HandshakeData,
 };
 use tertulia_shard_map::JoinTokenId;
-use tertulia_wire::cluster::Version;
 use tokio::{io::AsyncReadExt, sync::mpsc};
 use tokio_util::sync::CancellationToken;
 
@@ -40,12 +39,6 @@ pub(super) struct CloseState {
 }
 
 impl Transport {
-    /// The negotiated version. Without negotiation it is the first release's.
-    pub fn version(&self) -> Version {
-        let Self::Quic(connection) = self else { return Version::NEWEST };
-        alpn_of(connection).and_then(|name| Version::from_alpn(&name)).unwrap_or(Version::V1)
-    }
-
     pub const fn quic(&self) -> Option<&quinn::Connection> {
         match self {
             Self::Quic(connection) => Some(connection),

@@ -24,8 +24,9 @@ use super::TelemetryError;
 use crate::config::{LogConfig, LogFormat};
 
 /// Silences openraft, which logs an ERROR for every request to a peer that is down. That is ten a second, and needs no
-/// action. A configured directive for the same target takes precedence.
-const QUIET: &str = "openraft=off";
+/// action. And socketioxide, which logs tokens and messages, and an ERROR that a client can cause. A configured directive for
+/// the same target takes precedence.
+const QUIET: &str = "openraft=off,socketioxide=off,engineioxide=off";
 
 thread_local! {
     /// This thread's role, in a process with several.

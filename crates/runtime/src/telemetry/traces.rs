@@ -268,7 +268,7 @@ mod tests {
         let asked = trace(1, Some(2));
         let begun = traces.begin("command", asked);
         assert_eq!(
-            (begun.trace().map(Trace::without_time), begun.is_recorded()),
+            (begun.trace().map(|it| Trace { received_at_ms: None, ..it }), begun.is_recorded()),
             (Some(trace(1, None)), false),
             "nobody else records it either"
         );

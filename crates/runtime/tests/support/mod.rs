@@ -121,6 +121,11 @@ impl Process {
     }
 }
 
+/// A call that is answered without the service, to wait for the connection.
+pub fn introduction() -> Call {
+    Call::Introduce(Introduction { version: String::new(), level: tertulia_wire::cluster::LEVEL })
+}
+
 #[derive(Debug, Clone, PartialEq)]
 pub struct Seen {
     pub from: PeerName,
@@ -141,7 +146,7 @@ pub struct Scripted {
 }
 
 impl Service for Scripted {
-    fn introduced(&self, _from: &Connection, _introduction: Option<&Introduction>) -> Result<(), Dismissal> {
+    fn introduced(&self, _from: &Connection, _introduction: &Introduction) -> Result<(), Dismissal> {
         self.outdated.lock().unwrap().map_or(Ok(()), |outdated| Err(outdated.into()))
     }
 

@@ -4,11 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
-use crate::{
-    Custom, EventKind, Open, ReactionChange, Role,
-    level::{ANSWERS, APP_DATA, APP_RULES, BANS, MERGES, OPEN_FIELDS},
-    settings::ConversationChange,
-};
+use crate::{Custom, EventKind, Open, ReactionChange, Role, settings::ConversationChange};
 
 /// What an append does. Bodies of messages are as [`crate::encode_message`] makes them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,29 +80,29 @@ pub enum AnswerResponse {
 }
 
 impl Action {
-    /// The action's client command, the kind of event that it creates, and the cluster level that it needs.
-    const fn description(&self) -> (&'static str, EventKind, Level) {
+    /// The action's client command, and the kind of event that it creates.
+    const fn description(&self) -> (&'static str, EventKind) {
         match self {
-            Self::Message { .. } => ("dm:send", EventKind::Message, Level::ZERO),
-            Self::Edit { .. } => ("dm:edit", EventKind::Edit, Level::ZERO),
-            Self::Delete { .. } => ("dm:delete", EventKind::Delete, Level::ZERO),
-            Self::React { .. } => ("dm:react", EventKind::Reaction, Level::ZERO),
-            Self::Create { .. } => ("conversation:create", EventKind::Created, Level::ZERO),
-            Self::Rename { .. } => ("conversation:rename", EventKind::Renamed, Level::ZERO),
-            Self::Add { .. } => ("conversation:add", EventKind::Joined, Level::ZERO),
-            Self::Remove { .. } => ("conversation:remove", EventKind::Left, Level::ZERO),
-            Self::SetRole { .. } => ("conversation:role", EventKind::RoleChanged, Level::ZERO),
-            Self::Leave => ("conversation:leave", EventKind::Left, Level::ZERO),
-            Self::Update(_) => ("conversation:update", EventKind::Updated, OPEN_FIELDS),
-            Self::Join { .. } => ("conversation:join", EventKind::Joined, OPEN_FIELDS),
-            Self::HandOver(_) => ("merge", EventKind::Updated, MERGES),
-            Self::DeleteConversation => ("conversation:delete", EventKind::Left, APP_RULES),
-            Self::OpenDirect(_) => ("direct:open", EventKind::Updated, APP_RULES),
-            Self::Ban { .. } => ("conversation:ban", EventKind::Left, BANS),
-            Self::Unban { .. } => ("conversation:unban", EventKind::Updated, BANS),
-            Self::SetAppData { .. } => ("app_data:set", EventKind::Edit, APP_DATA),
-            Self::Respond { response: AnswerResponse::Retry, .. } => ("answer:retry", EventKind::Edit, ANSWERS),
-            Self::Respond { .. } => ("answer:decide", EventKind::Edit, ANSWERS),
+            Self::Message { .. } => ("dm:send", EventKind::Message),
+            Self::Edit { .. } => ("dm:edit", EventKind::Edit),
+            Self::Delete { .. } => ("dm:delete", EventKind::Delete),
+            Self::React { .. } => ("dm:react", EventKind::Reaction),
+            Self::Create { .. } => ("conversation:create", EventKind::Created),
+            Self::Rename { .. } => ("conversation:rename", EventKind::Renamed),
+            Self::Add { .. } => ("conversation:add", EventKind::Joined),
+            Self::Remove { .. } => ("conversation:remove", EventKind::Left),
+            Self::SetRole { .. } => ("conversation:role", EventKind::RoleChanged),
+            Self::Leave => ("conversation:leave", EventKind::Left),
+            Self::Update(_) => ("conversation:update", EventKind::Updated),
+            Self::Join { .. } => ("conversation:join", EventKind::Joined),
+            Self::HandOver(_) => ("merge", EventKind::Updated),
+            Self::DeleteConversation => ("conversation:delete", EventKind::Left),
+            Self::OpenDirect(_) => ("direct:open", EventKind::Updated),
+            Self::Ban { .. } => ("conversation:ban", EventKind::Left),
+            Self::Unban { .. } => ("conversation:unban", EventKind::Updated),
+            Self::SetAppData { .. } => ("app_data:set", EventKind::Edit),
+            Self::Respond { response: AnswerResponse::Retry, .. } => ("answer:retry", EventKind::Edit),
+            Self::Respond { .. } => ("answer:decide", EventKind::Edit),
         }
     }
 
@@ -118,13 +114,14 @@ impl Action {
         self.description().1
     }
 
+    /// The lowest cluster level that accepts its settings.
     pub fn level(&self) -> Level {
         let settings = match self {
             Self::Update(change) => change.get().and_then(|it| it.settings.as_ref()),
             Self::OpenDirect(it) => it.settings.get(),
             _ => None,
         };
-        settings.map_or(Level::ZERO, |it| it.level()).max(self.description().2)
+        settings.map_or(Level::ZERO, |it| it.level())
     }
 
     /// The users whom it adds, removes, bans or gives a role.

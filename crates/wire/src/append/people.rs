@@ -51,7 +51,6 @@ impl Person {
     }
 }
 
-#[cfg(feature = "v0_5")]
 impl Person {
     /// Whether the room's audience includes the user now. This does not check bans.
     pub fn is_in_audience(&self, settings: &crate::settings::ConversationSettings, now_ms: i64) -> bool {
@@ -76,13 +75,10 @@ impl Person {
     }
 
     /// Until when a grant for the room, or for its set, admits the user.
-    #[cfg_attr(not(feature = "v0_6"), expect(unused_variables, reason = "the settings have no `room_set`"))]
     pub fn by_grant_until_ms(&self, settings: &crate::settings::ConversationSettings) -> Option<i64> {
-        let until_ms = self.granted_until_ms;
-        #[cfg(feature = "v0_6")]
         let until_ms = match settings.room_set.as_str() {
-            set if set.is_empty() || self.set_grants.is_empty() => until_ms,
-            set => until_ms.max(self.set_grants.until_ms(crate::audience::room_set_id(set))),
+            set if set.is_empty() || self.set_grants.is_empty() => self.granted_until_ms,
+            set => self.granted_until_ms.max(self.set_grants.until_ms(crate::audience::room_set_id(set))),
         };
         until_ms.map(|ms| ms.min(crate::audience::WITHOUT_GRANT - 1))
     }

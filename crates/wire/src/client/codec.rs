@@ -79,7 +79,6 @@ pub struct DecodedCommand {
     /// The trace id that the client supplied for the cluster's logs and traces.
     pub trace: Option<Trace>,
     /// Whether the client wants no reply to a mark or to typing, unless it is an error.
-    #[cfg(feature = "v0_4")]
     pub no_reply: bool,
     pub command: Result<Command, ErrorReply>,
 }
@@ -100,7 +99,6 @@ pub fn decode_commands(format: Format, frame: &[u8]) -> Result<Vec<DecodedComman
     let decoded = |it: Envelope<'_>| DecodedCommand {
         id: it.id,
         trace: it.trace,
-        #[cfg(feature = "v0_4")]
         no_reply: it.no_reply,
         command: command(format, &it),
     };

@@ -58,20 +58,13 @@ pub struct RenameConversation {
     /// 1 to 128 bytes.
     pub name: String,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
 }
 
 impl RenameConversation {
     pub const fn new(conversation_id: ConversationId, temp_id: String, name: String) -> Self {
-        Self {
-            conversation_id,
-            temp_id,
-            name,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-        }
+        Self { conversation_id, temp_id, name, seen_seq: None }
     }
 }
 
@@ -86,27 +79,17 @@ pub struct MembersChange {
     /// 1 to 1,000 users. Those for whom nothing would change are skipped.
     pub user_ids: Vec<UserId>,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
     /// Only in `conversation:ban`, for one user: also deletes their messages and reactions in this group, in the
     /// background. It does so also if they are banned already, and the reply is `no_change`.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub remove_messages: bool,
 }
 
 impl MembersChange {
     pub const fn new(conversation_id: ConversationId, temp_id: String, user_ids: Vec<UserId>) -> Self {
-        Self {
-            conversation_id,
-            temp_id,
-            user_ids,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-            #[cfg(feature = "v0_6")]
-            remove_messages: false,
-        }
+        Self { conversation_id, temp_id, user_ids, seen_seq: None, remove_messages: false }
     }
 }
 
@@ -120,21 +103,13 @@ pub struct RoleChange {
     pub user_id: UserId,
     pub role: RoleName,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
 }
 
 impl RoleChange {
     pub const fn new(conversation_id: ConversationId, temp_id: String, user_id: UserId, role: RoleName) -> Self {
-        Self {
-            conversation_id,
-            temp_id,
-            user_id,
-            role,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-        }
+        Self { conversation_id, temp_id, user_id, role, seen_seq: None }
     }
 }
 
@@ -261,20 +236,13 @@ pub struct UpdateConversation {
     pub temp_id: String,
     pub change: ConversationChange,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
 }
 
 impl UpdateConversation {
     pub const fn new(conversation_id: ConversationId, temp_id: String, change: ConversationChange) -> Self {
-        Self {
-            conversation_id,
-            temp_id,
-            change,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-        }
+        Self { conversation_id, temp_id, change, seen_seq: None }
     }
 
     pub fn validate(&self) -> Result<(), ErrorReply> {

@@ -23,14 +23,13 @@ pub(super) struct Envelope<'a> {
     /// An invalid trace id is ignored, as are unknown fields.
     pub trace: Option<Trace>,
     /// Any value other than `true` is ignored.
-    #[cfg_attr(not(feature = "v0_4"), expect(dead_code))]
     pub no_reply: bool,
     pub kind: Cow<'a, str>,
     pub data: Option<&'a [u8]>,
     pub error: Option<&'a [u8]>,
 }
 
-type Envelopes<'a> = SmallVec<[Envelope<'a>; 1]>;
+type Envelopes<'a> = SmallVec<Envelope<'a>, 1>;
 
 /// The envelopes of a frame: one, or the items of a list.
 pub(super) fn split(format: Format, frame: &[u8]) -> Result<Envelopes<'_>, FrameError> {
@@ -81,7 +80,7 @@ fn json_envelope(text: &str) -> Result<Envelope<'_>, FrameError> {
     let envelope: JsonEnvelope<'_> = serde_json::from_str(text).map_err(FrameError::malformed)?;
     let (data, error) = (envelope.data.map(RawValue::get), envelope.error.map(RawValue::get));
     // A valid trace id has no JSON escapes, so stripping the quotes is enough.
-    let text = |value: &'_ RawValue| value.get().strip_prefix('"')?.strip_suffix('"')?.parse().ok();
+    let text = |value: &'_ RawValue| value.get().strip_circumfix('"', '"')?.parse().ok();
     Ok(Envelope {
         id: envelope.id,
         trace: envelope.trace.and_then(text),

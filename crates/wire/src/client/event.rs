@@ -76,11 +76,11 @@ content_fields!(payload! {
         /// For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it.
         deleted: bool,
         /// Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`.
-        keeps_unread: bool = in "v0_5",
+        keeps_unread: bool,
         /// For a vote or a poll's close: the poll's state after it. In `history` also on a poll, from its first vote on.
-        poll: Option<crate::poll::PollState> = in "v0_6",
+        poll: Option<crate::poll::PollState>,
         /// With `poll`, for a reaction: the count of its emoji after it.
-        count: Option<u32> = in "v0_6",
+        count: Option<u32>,
     }
 });
 
@@ -171,7 +171,6 @@ impl Event {
             event.edited_at_ms = since.edited_at_ms;
             event.deleted_at_ms = since.deleted_at_ms;
             event.replies = since.replies.map(Box::new);
-            #[cfg(feature = "v0_6")]
             {
                 event.poll = since.poll;
             }
@@ -189,7 +188,6 @@ impl Event {
             EventKind::Reaction => {
                 let reaction = decode_reaction(&record.body)?;
                 (event.emoji, event.change) = (Some(reaction.emoji), Some(reaction.change));
-                #[cfg(feature = "v0_6")]
                 if let Some(tally) = crate::poll::Tally::of(&record.body) {
                     (event.poll, event.count) = (Some(tally.poll), Some(tally.count));
                 }
@@ -232,7 +230,6 @@ impl Event {
         event.timer = record.timer();
         event.on_behalf = record.is_on_behalf();
         event.silent = record.is_silent();
-        #[cfg(feature = "v0_5")]
         {
             event.keeps_unread = record.keeps_unread();
         }
@@ -254,7 +251,6 @@ impl Event {
 
     /// Whether it marks the events before it as read by its sender.
     pub const fn is_reading(&self) -> bool {
-        #[cfg(feature = "v0_5")]
         if self.keeps_unread {
             return false;
         }

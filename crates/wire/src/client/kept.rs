@@ -3,14 +3,12 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq};
 
-#[cfg(feature = "v0_6")]
 use super::UnreadableRange;
 use super::{ErrorReply, UnixMs, validate::in_range};
 use crate::{
     Custom,
     checks::{bad, check_custom, check_lines},
     fields::fields,
-    level::{APP_RULES, OPEN_FIELDS},
     limits::{DRAFT_BYTES, THREADS_MAX},
 };
 
@@ -23,24 +21,24 @@ fields! {
         threads_read: Vec<ThreadMark>,
         /// Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        unreadable: Vec<UnreadableRange> = in "v0_6",
+        unreadable: Vec<UnreadableRange>,
     }
     /// A change to the user's own state of a conversation. Omitted fields keep their values.
     change KeptChange at "change.";
 
-    pinned: bool = false, since OPEN_FIELDS;
-    archived: bool = false, since OPEN_FIELDS;
+    pinned: bool = false;
+    archived: bool = false;
     /// Hides the conversation until it has an event after this one. 0: not hidden.
-    hidden_seq: Seq = Seq::ZERO, since OPEN_FIELDS, checked by check_seq;
-    marked_unread: bool = false, since OPEN_FIELDS;
+    hidden_seq: Seq = Seq::ZERO, checked by check_seq;
+    marked_unread: bool = false;
     /// No notifications until this time, except for mentions. 0: not muted.
-    muted_until_ms: i64 = 0, since OPEN_FIELDS, checked by check_until, described as UnixMs;
+    muted_until_ms: i64 = 0, checked by check_until, described as UnixMs;
     /// Unsent text of up to 4,096 bytes. The server can read it: keep drafts of encrypted conversations on the device.
-    draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
+    draft: String = String::new(), checked by check_draft;
     /// The app's own data.
-    custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+    custom: Custom = Custom::default(), checked by check_custom;
     /// Clears the history up to this event, and marks it as read, with a receipt. It only grows.
-    cleared_seq: Seq = Seq::ZERO, since APP_RULES, checked by check_seq;
+    cleared_seq: Seq = Seq::ZERO, checked by check_seq;
 }
 
 fn check_seq(field: &str, seq: &Seq) -> Result<(), ErrorReply> {
@@ -93,21 +91,14 @@ pub struct KeepConversation {
     /// Up to 50 read marks of threads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threads_read: Vec<ThreadMark>,
-    /// Changes `unreadable` in the kept states of both its users, who must be members. Needs level 19.
-    #[cfg(feature = "v0_6")]
+    /// Changes `unreadable` in the kept states of both its users, who must be members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<UnreadableRange>,
 }
 
 impl KeepConversation {
     pub const fn new(conversation_id: ConversationId, change: KeptChange) -> Self {
-        Self {
-            conversation_id,
-            change,
-            threads_read: Vec::new(),
-            #[cfg(feature = "v0_6")]
-            unreadable: None,
-        }
+        Self { conversation_id, change, threads_read: Vec::new(), unreadable: None }
     }
 
     pub fn validate(&self) -> Result<(), ErrorReply> {

@@ -6,7 +6,6 @@
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{relayed::relayed, *};
-use crate::level::{APP_USERS, SAFETY, SEARCH};
 
 /// Reads the payload that an envelope's `type` asks for.
 pub(super) trait ReadPayload {
@@ -31,21 +30,21 @@ pub trait PayloadVisitor {
     fn payload<T: utoipa::ToSchema>(&mut self, kind: &'static str);
 }
 
-/// Defines an enum of payloads. An entry that is newer than 0.3.0 names the feature of its release: `= "name" in "v0_4"`.
+/// Defines an enum of payloads.
 macro_rules! kinds {
     (
         $(#[$enum_doc:meta])*
         $enum:ident
         bare { $( $(#[$bare_doc:meta])* $bare:ident = $bare_name:literal, )* }
-        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(in $api:literal)?, )* }
-        $( nested $nested:ident { $( $inner:ident = $inner_name:literal $(in $inner_api:literal)?, )* } )?
+        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal, )* }
+        $( nested $nested:ident { $( $inner:ident = $inner_name:literal, )* } )?
     ) => {
         $(#[$enum_doc])*
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(clippy::large_enum_variant, reason = "the largest are the most frequent: a box would only cost an allocation")]
         pub enum $enum {
             $( $(#[$bare_doc])* $bare, )*
-            $( $(#[$doc])* $(#[cfg(feature = $api)])? $variant($payload), )*
+            $( $(#[$doc])* $variant($payload), )*
             $( $nested($nested), )?
         }
 
@@ -53,16 +52,16 @@ macro_rules! kinds {
             /// The `type` of every variant, in declaration order.
             pub const TYPES: &'static [&'static str] = &[
                 $( $bare_name, )*
-                $( $(#[cfg(feature = $api)])? $name, )*
-                $($( $(#[cfg(feature = $inner_api)])? $inner_name, )*)?
+                $( $name, )*
+                $($( $inner_name, )*)?
             ];
 
             /// The envelope's `type`.
             pub const fn type_name(&self) -> &'static str {
                 match self {
                     $( Self::$bare => $bare_name, )*
-                    $( $(#[cfg(feature = $api)])? Self::$variant(_) => $name, )*
-                    $($( $(#[cfg(feature = $inner_api)])? Self::$nested($nested::$inner(_)) => $inner_name, )*)?
+                    $( Self::$variant(_) => $name, )*
+                    $($( Self::$nested($nested::$inner(_)) => $inner_name, )*)?
                 }
             }
 
@@ -70,11 +69,8 @@ macro_rules! kinds {
             pub(super) fn read<R: ReadPayload>(kind: &str, reader: &mut R) -> Option<Result<Self, R::Error>> {
                 Some(match kind {
                     $( $bare_name => reader.bare().map(|()| Self::$bare), )*
-                    $( $(#[cfg(feature = $api)])? $name => reader.payload().map(Self::$variant), )*
-                    $($(
-                        $(#[cfg(feature = $inner_api)])?
-                        $inner_name => reader.payload().map($nested::$inner).map(Self::$nested),
-                    )*)?
+                    $( $name => reader.payload().map(Self::$variant), )*
+                    $($( $inner_name => reader.payload().map($nested::$inner).map(Self::$nested), )*)?
                     _ => return None,
                 })
             }
@@ -82,19 +78,16 @@ macro_rules! kinds {
             pub(super) fn write(&self, writer: &mut impl WritePayload) {
                 match self {
                     $( Self::$bare => writer.bare($bare_name), )*
-                    $( $(#[cfg(feature = $api)])? Self::$variant(payload) => writer.payload($name, payload), )*
-                    $($(
-                        $(#[cfg(feature = $inner_api)])?
-                        Self::$nested($nested::$inner(payload)) => writer.payload($inner_name, payload),
-                    )*)?
+                    $( Self::$variant(payload) => writer.payload($name, payload), )*
+                    $($( Self::$nested($nested::$inner(payload)) => writer.payload($inner_name, payload), )*)?
                 }
             }
 
             #[cfg(feature = "openapi")]
             pub fn visit_payloads(visitor: &mut impl PayloadVisitor) {
                 $( visitor.bare($bare_name); )*
-                $( $(#[cfg(feature = $api)])? visitor.payload::<$payload>($name); )*
-                $($( $(#[cfg(feature = $inner_api)])? visitor.payload::<$inner>($inner_name); )*)?
+                $( visitor.payload::<$payload>($name); )*
+                $($( visitor.payload::<$inner>($inner_name); )*)?
             }
         }
     };
@@ -109,37 +102,37 @@ macro_rules! commands {
         bare $bare:tt
         data { $(
             $(#[$doc:meta])*
-            $variant:ident($payload:ty) = $name:literal $(in $api:literal)? $(once by $once:ident)? $(about $about:ident)?,
+            $variant:ident($payload:ty) = $name:literal $(once by $once:ident)? $(about $about:ident)?,
         )* }
-        relayed { $( $relayed:ident = $relayed_name:literal $(in $relayed_api:literal)? -> $reply:ty { $($description:tt)* } )* }
+        relayed { $( $relayed:ident = $relayed_name:literal -> $reply:ty { $($description:tt)* } )* }
     ) => {
         kinds! {
             $(#[$enum_doc])* $enum bare $bare
-            data { $( $(#[$doc])* $variant($payload) = $name $(in $api)?, )* }
-            nested Relayed { $( $relayed = $relayed_name $(in $relayed_api)?, )* }
+            data { $( $(#[$doc])* $variant($payload) = $name, )* }
+            nested Relayed { $( $relayed = $relayed_name, )* }
         }
-        relayed! { $( $relayed = $relayed_name $(in $relayed_api)? -> $reply { $($description)* } )* }
+        relayed! { $( $relayed = $relayed_name -> $reply { $($description)* } )* }
 
         impl $enum {
             /// Sets the `temp_id` of a command that creates an event, and validates it as a router would. Returns
             /// `None` for other commands.
             pub fn name_event(&mut self, temp_id: &str) -> Option<Result<(), ErrorReply>> {
-                $( $(#[cfg(feature = $api)])? { $(
+                $($(
                     if let Self::$variant(it) = self {
                         temp_id.clone_into(&mut it.$once);
                         return Some(it.clone().validate().map(drop));
                     }
-                )? } )*
+                )?)*
                 None
             }
 
             /// The message that this command changes, if any.
             pub const fn target(&self) -> Option<tertulia_shard_map::EventId> {
-                $( $(#[cfg(feature = $api)])? { $(
+                $($(
                     if let Self::$variant(it) = self {
                         return Some(it.$about);
                     }
-                )? } )*
+                )?)*
                 None
             }
         }
@@ -158,11 +151,11 @@ pub trait ReplyData: Sized {
 macro_rules! replies {
     (
         $(#[$enum_doc:meta])* $enum:ident bare $bare:tt
-        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(in $api:literal)?, )* }
+        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal, )* }
     ) => {
-        kinds! { $(#[$enum_doc])* $enum bare $bare data { $( $(#[$doc])* $variant($payload) = $name $(in $api)?, )* } }
+        kinds! { $(#[$enum_doc])* $enum bare $bare data { $( $(#[$doc])* $variant($payload) = $name, )* } }
 
-        $($(#[cfg(feature = $api)])? impl ReplyData for $payload {
+        $( impl ReplyData for $payload {
             const TYPE: &str = $name;
 
             fn of(reply: Reply) -> Option<Self> {
@@ -205,11 +198,11 @@ commands! {
         /// → `dm:ack`
         RemoveMembers(MembersChange) = "conversation:remove" once by temp_id,
         /// → `dm:ack`
-        Ban(MembersChange) = "conversation:ban" in "v0_4" once by temp_id,
+        Ban(MembersChange) = "conversation:ban" once by temp_id,
         /// → `dm:ack`
-        Unban(MembersChange) = "conversation:unban" in "v0_4" once by temp_id,
+        Unban(MembersChange) = "conversation:unban" once by temp_id,
         /// → `ban:page`
-        Bans(MembersQuery) = "conversation:bans" in "v0_4",
+        Bans(MembersQuery) = "conversation:bans",
         /// → `dm:ack`
         SetRole(RoleChange) = "conversation:role" once by temp_id,
         /// → `dm:ack`
@@ -221,7 +214,7 @@ commands! {
         /// → `sync:page`
         Sync(SyncQuery) = "sync",
         /// → `preview:page`
-        Previews(PreviewQuery) = "conversation:previews" in "v0_6",
+        Previews(PreviewQuery) = "conversation:previews",
         /// → `history:page`
         History(HistoryQuery) = "history",
         /// → `history:pages`
@@ -229,7 +222,7 @@ commands! {
         /// → `profile:list`
         Profiles(ProfileQuery) = "profile:get",
         /// → `profile:changes`
-        SyncProfiles(SyncProfiles) = "profile:sync" in "v0_6",
+        SyncProfiles(SyncProfiles) = "profile:sync",
         /// → `profile`
         SetProfile(ProfileChange) = "profile:set",
         /// → `presence:list`
@@ -267,9 +260,9 @@ commands! {
         /// → `renewed`
         Renew(RenewSession) = "session:renew",
         /// → `ok`
-        Idle(SetIdle) = "session:idle" in "v0_4",
+        Idle(SetIdle) = "session:idle",
         /// → `ok`
-        Receipts(SetReceipts) = "session:receipts" in "v0_4",
+        Receipts(SetReceipts) = "session:receipts",
         /// → `ok`
         Signal(SendSignal) = "signal:send",
         /// → `ok`
@@ -279,42 +272,42 @@ commands! {
         /// → `streams`
         Streams(ConversationQuery) = "stream:list",
         /// → `ok`
-        WatchRoom(RoomQuery) = "room:watch" in "v0_5",
+        WatchRoom(RoomQuery) = "room:watch",
         /// → `ok`
-        UnwatchRoom(ConversationQuery) = "room:unwatch" in "v0_5",
+        UnwatchRoom(ConversationQuery) = "room:unwatch",
         /// → `ok`
-        Heart(ConversationQuery) = "room:heart" in "v0_5",
+        Heart(ConversationQuery) = "room:heart",
         /// → `ok`
-        StopAnswer(StopAnswer) = "answer:stop" in "v0_5",
+        StopAnswer(StopAnswer) = "answer:stop",
         /// → `dm:ack`
-        Decide(DecideApproval) = "answer:decide" in "v0_5" once by temp_id about message_id,
+        Decide(DecideApproval) = "answer:decide" once by temp_id about message_id,
         /// → `dm:ack`
-        RetryAnswer(RetryAnswer) = "answer:retry" in "v0_5" once by temp_id about message_id,
+        RetryAnswer(RetryAnswer) = "answer:retry" once by temp_id about message_id,
     }
     relayed {
         SearchMessages = "search:messages" -> SearchPage {
-            summary: "Search messages", tag: "Messages", level: SEARCH, rate: RateClass::Search,
+            summary: "Search messages", tag: "Messages", rate: RateClass::Search,
         }
         SearchPeople = "search:people" -> ProfileList {
-            summary: "Search people", tag: "Users", level: SEARCH, rate: RateClass::Read,
+            summary: "Search people", tag: "Users", rate: RateClass::Read,
         }
         ListSessions = "session:list" -> SessionList {
-            summary: "List sessions", tag: "Users", level: APP_USERS, rate: RateClass::Read,
+            summary: "List sessions", tag: "Users", rate: RateClass::Read,
         }
         SignOut = "session:sign_out" -> SignedOut {
-            summary: "Sign out", tag: "Users", level: APP_USERS, rate: RateClass::Account,
+            summary: "Sign out", tag: "Users", rate: RateClass::Account,
         }
         CreateReport = "report:create" -> Reported {
-            summary: "Report a message, a user or a conversation", tag: "Reports", level: SAFETY, rate: RateClass::Report,
+            summary: "Report a message, a user or a conversation", tag: "Reports", rate: RateClass::Report,
         }
-        BrowseGroups = "group:browse" in "v0_5" -> OpenGroupPage {
-            summary: "List the team's open groups", tag: "Conversations", level: crate::level::TEAMS, rate: RateClass::Search,
+        BrowseGroups = "group:browse" -> OpenGroupPage {
+            summary: "List the team's open groups", tag: "Conversations", rate: RateClass::Search,
         }
-        FollowRoom = "room:follow" in "v0_5" -> RoomFollowing {
-            summary: "Follow a room", tag: "Conversations", level: crate::level::ROOMS, rate: RateClass::Account,
+        FollowRoom = "room:follow" -> RoomFollowing {
+            summary: "Follow a room", tag: "Conversations", rate: RateClass::Account,
         }
-        UnfollowRoom = "room:unfollow" in "v0_5" -> RoomFollowing {
-            summary: "Stop following a room", tag: "Conversations", level: crate::level::ROOMS, rate: RateClass::Account,
+        UnfollowRoom = "room:unfollow" -> RoomFollowing {
+            summary: "Stop following a room", tag: "Conversations", rate: RateClass::Account,
         }
     }
 }
@@ -337,13 +330,13 @@ replies! {
         Marked(Marked) = "dm:marked",
         Conversation(ConversationInfo) = "conversation",
         MemberPage(MemberPage) = "member:page",
-        BanPage(BanPage) = "ban:page" in "v0_4",
+        BanPage(BanPage) = "ban:page",
         SyncPage(SyncPage) = "sync:page",
-        PreviewPage(PreviewPage) = "preview:page" in "v0_6",
+        PreviewPage(PreviewPage) = "preview:page",
         HistoryPage(HistoryPage) = "history:page",
         HistoryPages(HistoryPages) = "history:pages",
         Profiles(ProfileList) = "profile:list",
-        ProfileChanges(ProfileChanges) = "profile:changes" in "v0_6",
+        ProfileChanges(ProfileChanges) = "profile:changes",
         Profile(Profile) = "profile",
         Presence(PresenceList) = "presence:list",
         Blocks(BlockList) = "block:page",
@@ -360,8 +353,8 @@ replies! {
         Reported(Reported) = "reported",
         Renewed(Renewed) = "renewed",
         Streams(StreamList) = "streams",
-        OpenGroups(OpenGroupPage) = "group:page" in "v0_5",
-        Following(RoomFollowing) = "room:following" in "v0_5",
+        OpenGroups(OpenGroupPage) = "group:page",
+        Following(RoomFollowing) = "room:following",
         /// The reply to any command that failed.
         Error(ErrorReply) = "error",
     }
@@ -405,10 +398,10 @@ kinds! {
         /// The router is about to stop. Reconnect after a random wait of up to `retry_after_ms`.
         GoAway(GoAway) = "goaway",
         /// The cluster's level has risen since the `welcome`.
-        Upgraded(Upgraded) = "upgraded" in "v0_5",
+        Upgraded(Upgraded) = "upgraded",
         /// The newest messages of a watched room: at first, and after the session has missed events.
-        RoomPage(RoomPage) = "room:page" in "v0_5",
-        RoomUpdate(RoomUpdate) = "room:update" in "v0_5",
-        RoomEnded(RoomEnded) = "room:ended" in "v0_5",
+        RoomPage(RoomPage) = "room:page",
+        RoomUpdate(RoomUpdate) = "room:update",
+        RoomEnded(RoomEnded) = "room:ended",
     }
 }

@@ -33,28 +33,23 @@ pub struct ConversationPreview {
     /// How many of `unread_visible` mention the user, or all members.
     pub unread_mentions: u64,
     /// From the conversation's settings.
-    #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
     /// From the conversation's settings.
-    #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden_until_message: bool,
     /// From the conversation's settings.
-    #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encrypted: bool,
     /// From the conversation's settings.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption: Option<super::EncryptionPolicy>,
     /// From the conversation's settings.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encryption_on: bool,
 }
 
-/// `conversation:previews`: returns the rows that a screen shows, with their previews. Needs level 19.
+/// `conversation:previews`: returns the rows that a screen shows, with their previews.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]

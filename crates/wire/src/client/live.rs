@@ -57,7 +57,6 @@ pub struct AppendStream {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub if_last_message_no: Option<MessageNo>,
     /// As in `dm:send`. The append that opens the stream sets it.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub markdown: bool,
 }
@@ -88,11 +87,9 @@ pub struct StreamDelta {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
     /// As in the message.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub markdown: bool,
     /// Set in an agent's answer.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answer: Option<Box<super::AnswerDelta>>,
 }
@@ -125,16 +122,7 @@ impl SendSignal {
 
 impl AppendStream {
     pub const fn new(conversation_id: ConversationId, temp_id: String, offset: u32, text: String) -> Self {
-        Self {
-            conversation_id,
-            temp_id,
-            offset,
-            text,
-            thread: None,
-            if_last_message_no: None,
-            #[cfg(feature = "v0_5")]
-            markdown: false,
-        }
+        Self { conversation_id, temp_id, offset, text, thread: None, if_last_message_no: None, markdown: false }
     }
 
     pub fn validate(&self) -> Result<(), ErrorReply> {

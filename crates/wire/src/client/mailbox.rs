@@ -15,7 +15,7 @@ pub struct SyncQuery {
     /// 1 to 200 rows; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
-    /// Adds each row's `preview`, and `badge`. Needs level 8.
+    /// Adds each row's `preview`, and `badge`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub previews: bool,
 }
@@ -89,7 +89,6 @@ pub struct ConversationRow {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview: Option<Box<ConversationPreview>>,
     /// The user follows this room, and is no member. With `left_seq` that has ended: do not list it.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follows: bool,
 }
@@ -97,7 +96,6 @@ pub struct ConversationRow {
 impl ConversationRow {
     /// Whether it is of a room that the user no longer follows, which no list shows.
     pub const fn is_unfollowed(&self) -> bool {
-        #[cfg(feature = "v0_5")]
         if self.follows {
             return self.left_seq.is_some();
         }

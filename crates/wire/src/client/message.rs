@@ -35,7 +35,7 @@ content_fields!(payload! {
         silent: bool,
         /// The last event that the user has seen. Later messages stay unread. Without it, writing marks all earlier
         /// messages as read. A retry may have another value. Ignored for the back end and in a scheduled message.
-        seen_seq: Option<Seq> = in "v0_5",
+        seen_seq: Option<Seq>,
     }
 });
 
@@ -80,7 +80,7 @@ content_fields!(payload! {
         /// Ignored: a message stays in its thread.
         thread: Option<EventId>,
         /// As in `dm:send`.
-        seen_seq: Option<Seq> = in "v0_5",
+        seen_seq: Option<Seq>,
     }
 });
 
@@ -95,7 +95,6 @@ impl EditMessage {
         let content = new.take_content();
         let edit = Self {
             thread: new.thread,
-            #[cfg(feature = "v0_5")]
             seen_seq: new.seen_seq,
             ..Self::from_parts(conversation_id, message_id, new.temp_id)
         };
@@ -121,20 +120,13 @@ pub struct DeleteMessage {
     pub message_id: EventId,
     pub temp_id: String,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
 }
 
 impl DeleteMessage {
     pub const fn new(conversation_id: ConversationId, message_id: EventId, temp_id: String) -> Self {
-        Self {
-            conversation_id,
-            message_id,
-            temp_id,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-        }
+        Self { conversation_id, message_id, temp_id, seen_seq: None }
     }
 }
 
@@ -153,12 +145,10 @@ pub struct ReactToMessage {
     #[serde(default = "add", skip_serializing_if = "is_add")]
     pub change: ReactionChange,
     /// As in `dm:send`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
     /// Whose reaction to remove, if it is another user's. Only for admins. The event is in that user's name, and has another
     /// `temp_id`.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<UserId>,
 }
@@ -171,26 +161,14 @@ impl ReactToMessage {
         emoji: String,
         change: ReactionChange,
     ) -> Self {
-        Self {
-            conversation_id,
-            message_id,
-            temp_id,
-            emoji,
-            change,
-            #[cfg(feature = "v0_5")]
-            seen_seq: None,
-            #[cfg(feature = "v0_6")]
-            user_id: None,
-        }
+        Self { conversation_id, message_id, temp_id, emoji, change, seen_seq: None, user_id: None }
     }
 }
 
 impl Command {
     /// Sets `seen_seq`, if the command has that field.
     #[must_use]
-    #[cfg_attr(not(feature = "v0_5"), expect(unused_mut, unused_variables))]
     pub fn with_seen_seq(mut self, seq: Option<Seq>) -> Self {
-        #[cfg(feature = "v0_5")]
         if let Some(field) = self.seen_seq_mut() {
             *field = seq;
         }
@@ -198,16 +176,13 @@ impl Command {
     }
 
     /// The field `seen_seq`. A command has it if it appends an event, and its sender is a member before and after.
-    #[cfg(feature = "v0_5")]
     pub const fn seen_seq_mut(&mut self) -> Option<&mut Option<Seq>> {
         Some(match self {
             Self::Send(it) => &mut it.seen_seq,
             Self::Edit(it) => &mut it.seen_seq,
             Self::Delete(it) => &mut it.seen_seq,
             Self::React(it) => &mut it.seen_seq,
-            #[cfg(feature = "v0_5")]
             Self::Decide(it) => &mut it.seen_seq,
-            #[cfg(feature = "v0_5")]
             Self::RetryAnswer(it) => &mut it.seen_seq,
             Self::Rename(it) => &mut it.seen_seq,
             Self::Update(it) => &mut it.seen_seq,

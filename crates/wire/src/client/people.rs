@@ -4,12 +4,8 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
 use super::{ErrorCode, ErrorReply};
-#[cfg(feature = "v0_5")]
 use crate::audience::Grants;
-use crate::{
-    Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, limits::PROFILES_MAX,
-    sanctions::Sanctions,
-};
+use crate::{Custom, SignOuts, checks::check_custom, fields::fields, limits::PROFILES_MAX, sanctions::Sanctions};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -50,28 +46,23 @@ pub struct Profile {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
     /// Data that only the app's back end can write, such as a badge. Everybody can read it.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app_data: Option<Custom>,
     /// The user's team. Only in the user's own profile.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
     /// Whether the back end has marked the account as a bot.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bot: bool,
     /// Whether the account is disabled, so that nobody reads messages to it.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub disabled: bool,
     /// With teams: whether the user is outside the reader's team.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub external: bool,
 }
 
-/// `profile:sync`: returns the profiles that differ from the client's copies. Needs level 19.
+/// `profile:sync`: returns the profiles that differ from the client's copies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -189,15 +180,10 @@ impl Profile {
             custom: None,
             merged_into: None,
             former_ids: Vec::new(),
-            #[cfg(feature = "v0_5")]
             app_data: None,
-            #[cfg(feature = "v0_5")]
             team: None,
-            #[cfg(feature = "v0_6")]
             bot: false,
-            #[cfg(feature = "v0_6")]
             disabled: false,
-            #[cfg(feature = "v0_6")]
             external: false,
         }
     }
@@ -237,39 +223,39 @@ impl ProfileChange {
 fields! {
     /// A profile's open fields, which have no columns of their own.
     state ProfileFields {
-        /// Never shown to a client. Since level 4.
+        /// Never shown to a client.
         #[serde(skip_serializing_if = "SignOuts::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
         sign_outs: SignOuts,
-        /// Never shown to a client. Since level 5.
+        /// Never shown to a client.
         #[serde(skip_serializing_if = "Sanctions::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
         sanctions: Sanctions,
-        /// When the profile was created. `None` if it was imported, or is older than level 5.
+        /// When the profile was created. `None` if it was imported, or an early release made it.
         #[serde(skip_serializing_if = "Option::is_none")]
         first_seen_ms: Option<i64>,
-        /// The account that this one was merged into. It never changes once set. Since level 6.
+        /// The account that this one was merged into. It never changes once set.
         #[serde(skip_serializing_if = "Option::is_none")]
         merged_into: Option<UserId>,
         /// The accounts that were merged into this one, directly or through others.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         former_ids: Vec<UserId>,
-        /// Never shown to a client. Since level 18.
+        /// Never shown to a client.
         #[serde(skip_serializing_if = "Grants::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
-        grants: Grants = in "v0_5",
+        grants: Grants,
     }
     change ProfileFieldsChange at "";
 
-    who_adds_me: WhoAddsMe = WhoAddsMe::Everybody, since OPEN_FIELDS;
-    custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
-    app_data: Custom = Custom::default(), since crate::level::APP_OWNERSHIP, in "v0_5", checked by check_custom,
+    who_adds_me: WhoAddsMe = WhoAddsMe::Everybody;
+    custom: Custom = Custom::default(), checked by check_custom;
+    app_data: Custom = Custom::default(), checked by check_custom,
         omitted if "Custom::is_empty";
-    team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
+    team: String = String::new(), checked by crate::teams::check_team,
         omitted if "String::is_empty";
     /// Whether the back end has declared that the account belongs to no team, as a bot or staff.
-    teamless: bool = false, since crate::level::TEAMS, in "v0_5", omitted if "std::ops::Not::not";
-    bot: bool = false, since crate::level::GUESTS, in "v0_6", omitted if "std::ops::Not::not";
+    teamless: bool = false, omitted if "std::ops::Not::not";
+    bot: bool = false, omitted if "std::ops::Not::not";
 }
 
 /// Who may add a user to groups. Blocked users never may, and the app's back end always may.
@@ -299,7 +285,6 @@ pub struct PresenceList {
     pub users: Vec<PresenceState>,
     /// The requested users who were not subscribed to, because their node has reached `node.presence_watches_max`. They
     /// appear offline in `users`. Request them again later, with growing pauses.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unwatched: Vec<UserId>,
 }

@@ -1,16 +1,12 @@
 //! Placeholders: the blurred previews that clients show while an image loads.
 //!
-//! A placeholder is stored with its attachment, but travels in a list beside `attachments`, because released clients
+//! A placeholder is stored with its attachment, but travels in a list beside `attachments`, because Rust clients
 //! cannot decode an attachment that has an unknown field.
 
-use tertulia_shard_map::Level;
-
-use super::{Command, ErrorReply};
+use super::ErrorReply;
 use crate::{
     MessageBody,
     checks::{bad, check_bytes},
-    content::HasContent,
-    level::{ANSWERS, MEDIA, MOBILE, SEEN_POSITION},
     limits::{ATTACHMENTS_MAX, PLACEHOLDER_BYTES},
 };
 
@@ -40,42 +36,13 @@ pub(super) fn assign(body: &mut MessageBody, placeholders: Vec<Option<String>>) 
     Ok(())
 }
 
-impl Command {
-    /// Drops optional fields that a cluster at this level does not support.
-    #[must_use]
-    pub fn lowered_to(mut self, level: Level) -> Self {
-        if level < ANSWERS {
-            match &mut self {
-                Self::Send(it) => lower(it, level),
-                Self::Edit(it) => lower(it, level),
-                Self::SetSchedule(it) => lower(&mut it.message, level),
-                #[cfg(feature = "v0_5")]
-                Self::AppendStream(it) => it.markdown = false,
-                _ => {}
-            }
-        }
-        if level < SEEN_POSITION { self.with_seen_seq(None) } else { self }
-    }
-}
-
-fn lower(message: &mut impl HasContent, level: Level) {
-    let mut content = message.take_content();
-    content.markdown = false;
-    if level < MEDIA {
-        (content.media, content.link) = (Vec::new(), None);
-    }
-    if level < MOBILE {
-        content.placeholders.clear();
-    }
-    message.swap_content(&mut content);
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
+    use tertulia_shard_map::Level;
 
     use super::*;
-    use crate::{client::SendMessage, encode_message, level::APP_RULES, without_hints};
+    use crate::{client::SendMessage, encode_message, level::OLDEST, without_hints};
 
     fn message(placeholders: Value) -> SendMessage {
         let file = json!({ "key": "k", "name": "¡p", "content_type": "t/t", "size_bytes": 9 });
@@ -88,7 +55,7 @@ mod tests {
     fn a_placeholder_is_stored_with_its_file_and_listed_beside_it() {
         let [with, bare] =
             [json!([null, "a+/=", "more"]), json!([null])].map(|it| message(it).validate().unwrap().body);
-        assert_eq!((with.level(), bare.level()), (MOBILE, Level::ZERO));
+        assert_eq!((with.level(), bare.level()), (OLDEST, Level::ZERO));
         assert_eq!((listed(&with), listed(&bare)), (vec![None, Some("a+/=".to_owned())], vec![]));
         let (with, bare) = (encode_message(&with), encode_message(&bare));
         assert!(with.ends_with(b"\xa1b\x09\xa1p\xa4a+/="));
@@ -104,20 +71,8 @@ mod tests {
     }
 
     #[test]
-    #[cfg(feature = "v0_5")]
-    fn the_seen_seq_field_is_dropped_for_an_older_cluster() {
-        let bare = Command::Send(message(json!([])));
-        let with = bare.clone().with_seen_seq(Some(tertulia_shard_map::Seq::new(3)));
-        assert_ne!(with.clone().lowered_to(SEEN_POSITION), bare);
-        assert_eq!(with.lowered_to(crate::level::CROWDS), bare);
-    }
-
-    #[test]
-    fn placeholders_are_dropped_for_older_clusters_and_encrypted_messages() {
+    fn an_encrypted_message_keeps_no_placeholders() {
         let with = message(json!(["abcd"]));
-        let send = Command::Send(with.clone());
-        assert_eq!(send.clone().lowered_to(MOBILE), send);
-        assert_eq!(send.lowered_to(APP_RULES), Command::Send(message(json!([]))));
         let [ciphertext, nonce, tag, key_version, algorithm] = ["e"; 5].map(|it| Some(it.to_owned()));
         let encrypted = SendMessage { ciphertext, nonce, tag, key_version, algorithm, ..with };
         assert!(!encrypted.validate().unwrap().body.has_placeholders());

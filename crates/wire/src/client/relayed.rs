@@ -17,7 +17,7 @@ pub struct CommandDescription {
     /// The operation's title and tag in the OpenAPI document.
     pub summary: &'static str,
     pub tag: &'static str,
-    /// The lowest cluster level that accepts the command.
+    /// The lowest cluster level that accepts the command. An entry names it only if the command is new in this release.
     pub level: Level,
     pub rate: RateClass,
 }
@@ -52,43 +52,48 @@ pub trait RelayedVisitor {
 }
 
 macro_rules! relayed {
-    ($( $command:ident = $name:literal $(in $api:literal)? -> $reply:ty { $($description:tt)* } )*) => {
+    ($( $command:ident = $name:literal -> $reply:ty {
+        summary: $summary:literal, tag: $tag:literal, $(level: $level:expr,)? rate: $rate:expr,
+    } )*) => {
         /// Any [`RelayedCommand`]. Serialises as its `data`.
         #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
         #[serde(untagged)]
         pub enum Relayed {
-            $( $(#[cfg(feature = $api)])? $command($command), )*
+            $( $command($command), )*
         }
 
         impl Relayed {
             pub const fn description(&self) -> CommandDescription {
                 match self {
-                    $( $(#[cfg(feature = $api)])? Self::$command(_) => $command::DESCRIPTION, )*
+                    $( Self::$command(_) => $command::DESCRIPTION, )*
                 }
             }
 
             pub fn validate(&self) -> Result<(), ErrorReply> {
                 match self {
-                    $( $(#[cfg(feature = $api)])? Self::$command(it) => it.validate(), )*
+                    $( Self::$command(it) => it.validate(), )*
                 }
             }
 
             #[cfg(feature = "openapi")]
-            #[allow(clippy::let_and_return, reason = "any of the steps may be absent")]
             pub fn visit_all<V: RelayedVisitor>(visitor: V) -> V {
-                $( $(#[cfg(feature = $api)])? let visitor = visitor.visit::<$command>(); )*
-                visitor
+                visitor $( .visit::<$command>() )*
             }
         }
 
         $(
-            $(#[cfg(feature = $api)])?
             impl RelayedCommand for $command {
                 type Reply = $reply;
-                const DESCRIPTION: CommandDescription = CommandDescription { name: $name, reply: <$reply>::TYPE, $($description)* };
+                const DESCRIPTION: CommandDescription = CommandDescription {
+                    name: $name,
+                    reply: <$reply>::TYPE,
+                    summary: $summary,
+                    tag: $tag,
+                    level: [$($level,)? tertulia_shard_map::Level::ZERO][0],
+                    rate: $rate,
+                };
             }
 
-            $(#[cfg(feature = $api)])?
             impl From<$command> for Command {
                 fn from(it: $command) -> Self {
                     Self::Relayed(Relayed::$command(it))

@@ -7,7 +7,6 @@ use super::{ConversationSettings, Event, Profile, Signal, StreamDelta};
 use crate::poll::PollState;
 
 /// `room:watch`: watches a room.
-#[cfg(feature = "v0_6")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -19,10 +18,6 @@ pub struct RoomQuery {
     pub totals: bool,
 }
 
-#[cfg(not(feature = "v0_6"))]
-pub use super::ConversationQuery as RoomQuery;
-
-#[cfg(feature = "v0_6")]
 impl RoomQuery {
     pub const fn new(conversation_id: ConversationId, totals: bool) -> Self {
         Self { conversation_id, totals }

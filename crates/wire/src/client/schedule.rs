@@ -69,12 +69,10 @@ pub struct ScheduledMessage {
     pub failed: Option<ErrorCode>,
     /// The message, in a form that can be scheduled again.
     pub message: SendMessage,
-    /// The message's `media`, which clients of 0.3.0 would refuse inside it. Put it back to schedule the message again.
-    #[cfg(feature = "v0_4")]
+    /// The message's `media`. Put it back into `message` to schedule the message again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub media: Vec<Option<super::Media>>,
     /// The message's `link`. Put it back into `message` to schedule the message again.
-    #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<Box<super::Link>>,
 }

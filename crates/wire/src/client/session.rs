@@ -49,7 +49,7 @@ pub struct Welcome {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slots: Option<SlotCount>,
     pub limits: SessionLimits,
-    /// The time until the token expires. A router that omits it has no `session:renew`.
+    /// The time until the token expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_expires_in_ms: Option<u64>,
     /// `false` if only the back end opens direct conversations; otherwise absent.
@@ -58,28 +58,22 @@ pub struct Welcome {
     /// `false` if only the back end creates groups; otherwise absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users_create_groups: Option<bool>,
-    /// The cluster's level when the session began. A server refuses fields and commands that it does not know, so use
-    /// those of level 8 only from 8 on. Servers up to 0.2.0 omit it.
+    /// The cluster's level when the session began. A server refuses fields and commands of a higher level.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<Level>,
-    /// What the server accepts as attachments. Absent if it stores none, and up to 0.3.0.
-    #[cfg(feature = "v0_4")]
+    /// What the server accepts as attachments. Absent if it stores none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploads: Option<UploadRules>,
     /// `false` if only the back end creates groups with the setting `encrypted`; otherwise absent.
-    #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users_require_encryption: Option<bool>,
     /// The policy of conversations that have none of their own. Absent if the cluster has none either.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption: Option<EncryptionPolicy>,
     /// The fields of their profile that users cannot change: any of `name`, `avatar_url` and `custom`.
-    #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locked_profile_fields: Vec<String>,
     /// The server's time. Run the timers of disappearing messages by it, because a device's clock can be wrong.
-    #[cfg(feature = "v0_6")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub now_ms: Option<i64>,
 }
@@ -87,7 +81,6 @@ pub struct Welcome {
 impl Welcome {
     /// The cluster's policy.
     pub const fn encryption_policy(&self) -> EncryptionPolicy {
-        #[cfg(feature = "v0_5")]
         if let Some(policy) = self.encryption {
             return policy;
         }
@@ -186,7 +179,6 @@ pub enum ResyncReason {
     /// This session's queue was full and pushes were dropped.
     Overflow,
     /// The user has started or stopped following a room.
-    #[cfg(feature = "v0_5")]
     Following,
     /// The owner of this user's mailbox changed, and pushes may have been missed. Treat unknown reasons like this one.
     #[serde(other)]

@@ -91,7 +91,6 @@ impl DeleteMessage {
 impl ReactToMessage {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
-        #[cfg(feature = "v0_6")]
         if self.user_id.is_some() && self.change == crate::ReactionChange::Add {
             return Err(bad("`data.user_id`: only with `change: remove`"));
         }
@@ -125,7 +124,6 @@ impl RenameConversation {
 impl MembersChange {
     /// A ban takes its `remove_messages` out before this.
     pub fn validate(&self) -> Result<(), ErrorReply> {
-        #[cfg(feature = "v0_6")]
         if self.remove_messages {
             return Err(bad("`data.remove_messages`: only for a ban of one user"));
         }

@@ -1,4 +1,4 @@
-//! How the back end writes an answer. Routers pass its request on unchanged. Since level 18.
+//! How the back end writes an answer. Routers pass its request on unchanged.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Seq, UserId};

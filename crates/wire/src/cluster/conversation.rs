@@ -25,7 +25,7 @@ pub struct Mark {
     pub delivered: Seq,
     /// A value above `delivered` raises that too.
     pub read: Seq,
-    /// The user no longer gets the events up to here. At most `read`. Since level 8.
+    /// The user no longer gets the events up to here. At most `read`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cleared: Seq,
 }
@@ -66,7 +66,7 @@ pub enum Reader {
     Mailbox(UserId),
     /// The app's back end, or a node on behalf of all members: sees everything.
     App,
-    /// A user whom the caller has found to be in the room's audience. Since level 18.
+    /// A user whom the caller has found to be in the room's audience.
     Viewer(UserId),
 }
 
@@ -119,7 +119,7 @@ pub struct ConversationRecord {
     pub last_seq: Seq,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub settings: Open<ConversationSettings>,
-    /// Whether the reader only follows the room. Since level 18.
+    /// Whether the reader only follows the room.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_follower: bool,
 }

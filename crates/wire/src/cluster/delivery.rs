@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
-use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, Level, MessageNo, Seq, SessionId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, Seq, SessionId, Slot, UserId};
 
-use super::{BlockChange, ConversationView, GroupSize, ON_BEHALF, Presence, ProfileRecord, Typing, WRITE_BEHIND};
+use super::{BlockChange, ConversationView, GroupSize, Presence, ProfileRecord, Typing};
 use crate::{EventKind, EventRecord, Open, Trace, client::Kept};
 
 /// A list that nearly always has one item, which then needs no allocation. It is encoded like any other.
-pub type Few<T> = SmallVec<[T; 1]>;
+pub type Few<T> = SmallVec<T, 1>;
 
 /// Committed entries of the log for the mailboxes of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,7 +16,7 @@ pub struct Deliver {
     pub entries: Vec<DeliverEntry>,
     pub streams: Vec<DeliverStream>,
     /// Whether the receiver may delay its answer by `node.write_behind_ms`, because only the sender's cursor waits for
-    /// it. Since level 16.
+    /// it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_wait: bool,
 }
@@ -33,7 +33,7 @@ pub struct DeliverEvent {
     pub record: EventRecord,
     pub view: ConversationView,
     pub origin: Option<SessionId>,
-    /// The trace of the command that created it. Absent if the event was read from the log. Since version 2.
+    /// The trace of the command that created it. Absent if the event was read from the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
 }
@@ -48,7 +48,7 @@ pub struct DeliverStanding {
     pub view: ConversationView,
     pub standing: Standing,
     pub origin: Option<SessionId>,
-    /// Set if the user's following of a room may have changed. Since level 18.
+    /// Set if the user's following of a room may have changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub following: Option<Box<super::Following>>,
 }
@@ -95,10 +95,9 @@ pub enum Membership {
     Joins,
     /// The recipient's last event.
     Leaves,
-    /// As `Stays`, with the recipient's first event, where the mailbox needs it to withhold edits of older messages. Since level 7.
+    /// As `Stays`, with the recipient's first event, where the mailbox needs it to withhold edits of older messages.
     StaysSince(Seq),
-    /// The recipient follows the room. The event can arrive before the standing that starts the following. Since level
-    /// 18.
+    /// The recipient follows the room. The event can arrive before the standing that starts the following.
     Follows,
 }
 
@@ -108,21 +107,6 @@ impl Membership {
     pub fn of_member(joined_seq: Seq, event: &EventRecord, size: GroupSize) -> Self {
         let has_become_large = size == GroupSize::Large && matches!(event.kind, EventKind::Joined | EventKind::Updated);
         if has_become_large || event.edits_before(joined_seq) { Self::StaysSince(joined_seq) } else { Self::Stays }
-    }
-}
-
-impl Deliver {
-    /// Leaves out what the nodes of a cluster at this level may not understand.
-    pub fn lower_to(&mut self, level: Level) {
-        self.may_wait &= level >= WRITE_BEHIND;
-        if level >= ON_BEHALF {
-            return;
-        }
-        for recipient in self.streams.iter_mut().flat_map(|it| &mut it.deliveries).flat_map(|it| &mut it.recipients) {
-            if let Membership::StaysSince(_) = recipient.membership {
-                recipient.membership = Membership::Stays;
-            }
-        }
     }
 }
 
@@ -151,7 +135,7 @@ pub struct Head {
     pub last_event_id: EventId,
     pub last_at_ms: i64,
     pub last_message_no: MessageNo,
-    /// The event that last changed the group's settings. Since level 2.
+    /// The event that last changed the group's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
 }
@@ -161,7 +145,7 @@ pub struct Head {
 pub struct PushBatch {
     pub items: Vec<PushItem>,
     pub targets: Vec<PushTarget>,
-    /// The items' traces, in order; empty if none has one. Since version 2.
+    /// The items' traces, in order; empty if none has one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub traces: Vec<Option<Trace>>,
 }
@@ -186,9 +170,9 @@ pub enum PushItem {
         conversation: ConversationId,
         kept: Open<Kept>,
     },
-    /// A signal or a part of a streamed message. It is not stored. Since level 8.
+    /// A signal or a part of a streamed message. It is not stored.
     Live(Box<super::LivePush>),
-    /// The user has started or stopped following a room. Since level 18.
+    /// The user has started or stopped following a room.
     Following,
 }
 
@@ -199,7 +183,7 @@ pub struct PushTarget {
     pub sessions: Few<SessionId>,
 }
 
-/// The events that a crowded room has had since its last push, for the sessions of one router. Since level 17.
+/// The events that a crowded room has had since its last push, for the sessions of one router.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrowdBatch {
     pub items: Vec<PushItem>,

@@ -1,4 +1,4 @@
-//! What a device asks for when it registers. Since level 9.
+//! What a device asks for when it registers.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Finds users who share no conversation, for clusters with `conversations.users_open_direct` off. Since level 8.
+//! Finds users who share no conversation, for clusters with `conversations.users_open_direct` off.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, UserId};
@@ -9,7 +9,7 @@ pub struct StrangersRead {
     pub user: UserId,
     pub others: Vec<UserId>,
     pub approach: Approach,
-    /// Rooms that admit the user. The user may look up anybody who has written in them. Since level 18.
+    /// Rooms that admit the user. The user may look up anybody who has written in them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rooms: Vec<ConversationId>,
     /// Conversations to search in addition to the user's newest ones. Each counts only if the user is in it.

@@ -30,13 +30,11 @@ impl Append {
             (Action::OpenDirect(it), None) => users.extend(mapped([it.pair.lo(), it.pair.hi()])),
             _ => {}
         }
-        #[cfg(feature = "v0_5")]
         users.extend(mapped(self.new_data_subject()));
         users
     }
 
     /// The value to which the append sets `belongs_to`.
-    #[cfg(feature = "v0_5")]
     fn new_data_subject(&self) -> Option<UserId> {
         match &self.action {
             Action::Create { .. } => self.first_settings()?.belongs_to,

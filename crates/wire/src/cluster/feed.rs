@@ -1,4 +1,4 @@
-//! Calls that read the feed, from routers to the owners of slots. Since level 8.
+//! Calls that read the feed, from routers to the owners of slots.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, Seq, Slot, UserId};

@@ -1,4 +1,4 @@
-//! The calls with which `tertuliactl import` sends history to the owners of slots. Since level 4.
+//! The calls with which `tertuliactl import` sends history to the owners of slots.
 //!
 //! An imported event is stored under an [`ImportKey`] in the place of a `temp_id`. The key makes a repetition harmless,
 //! lets later entries name a message, and marks the event as imported for as long as it is stored.
@@ -13,7 +13,6 @@ use crate::{
     EventKind, EventRecord, Open, ReactionChange,
     client::{ConversationChange, ProfileFields, Timer},
     decode_message,
-    level::{APP_RULES, APP_USERS, ON_BEHALF, SEEN_POSITION},
     limits::TEMP_ID_BYTES,
     sanctions::{Sanction, SanctionStep},
 };
@@ -22,7 +21,7 @@ use crate::{
 pub const IMPORT_ENTRIES_MAX: usize = 500;
 
 /// An export replaces a conversation's expired first events with synthetic lines, whose ids have this prefix. Import
-/// skips them if the conversation has other events. Since level 7.
+/// skips them if the conversation has other events.
 pub const START_ID_PREFIX: &str = "tertulia:start:";
 
 /// Begins every key. No client can send it: a `temp_id` has no control characters.
@@ -106,22 +105,22 @@ pub struct ImportEntry {
     pub fields: Open<ImportedEventFields>,
 }
 
-/// Fields that the owner sets for a live event, but that the file supplies for an imported one. Since level 7.
+/// Fields that the owner sets for a live event, but that the file supplies for an imported one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ImportedEventFields {
     pub timer: Option<Timer>,
     pub on_behalf: bool,
-    /// The message takes no `message_no`, and is never unread. Since level 8.
+    /// The message takes no `message_no`, and is never unread.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub silent: bool,
-    /// For a read mark: the user has also cleared the history up to it. Since level 8.
+    /// For a read mark: the user has also cleared the history up to it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub clears: bool,
-    /// The event does not move its sender's read mark. Since level 18.
+    /// The event does not move its sender's read mark.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_unread: bool,
-    /// `team`, `teamless` and `app_owned`, which count if the conversation begins with this event. Since level 18.
+    /// `team`, `teamless` and `app_owned`, which count if the conversation begins with this event.
     #[serde(skip_serializing_if = "Open::is_empty")]
     pub first_settings: Open<crate::settings::SettingsChange>,
 }
@@ -160,7 +159,7 @@ pub enum ImportAction {
         pin: Option<MessageName>,
         unpin: Option<MessageName>,
     },
-    /// An action that names no message: a group's creation, name, members or roles. Since level 7 also a merge, in any
+    /// An action that names no message: a group's creation, name, members or roles. Also a merge, in any
     /// conversation.
     Group(Action),
 }
@@ -191,23 +190,15 @@ impl ImportEntry {
         let of_action = match &self.what {
             Imported::Event { action, .. } => match action {
                 ImportAction::Message { content, .. } | ImportAction::Edit { content, .. } => {
-                    decode_message(&content.body).map_or(APP_USERS, |body| body.level())
+                    decode_message(&content.body).map_or(Level::ZERO, |body| body.level())
                 }
                 ImportAction::Update { change, .. } => Action::Update(change.clone()).level(),
-                ImportAction::Group(it @ Action::OpenDirect(_)) => it.level(),
-                ImportAction::Group(Action::HandOver(_)) => ON_BEHALF,
-                ImportAction::Group(_) | ImportAction::Delete { .. } | ImportAction::React { .. } => APP_USERS,
+                ImportAction::Group(action) => action.level(),
+                ImportAction::Delete { .. } | ImportAction::React { .. } => Level::ZERO,
             },
-            Imported::Mark { .. } | Imported::Block { .. } => APP_USERS,
+            Imported::Mark { .. } | Imported::Block { .. } => Level::ZERO,
         };
-        let of_fields = match self.fields.get() {
-            Some(it) if !it.first_settings.is_empty() => super::TEAMS,
-            Some(it) if it.keeps_unread => SEEN_POSITION,
-            Some(it) if it.clears || it.silent => APP_RULES,
-            None if !self.is_of_start() => APP_USERS,
-            _ => ON_BEHALF,
-        };
-        of_action.max(of_fields)
+        of_action.max(self.fields.value().first_settings.value().level())
     }
 
     /// Whether this entry is a synthetic event that an export wrote in place of expired history (see
@@ -279,11 +270,11 @@ pub struct ImportProfile {
 impl ImportProfile {
     /// The lowest cluster level that accepts this import.
     pub fn level(&self) -> Level {
-        self.change.fields.value().level().max(if self.fields.is_empty() { APP_USERS } else { ON_BEHALF })
+        self.change.fields.value().level()
     }
 }
 
-/// The fields of a profile that moderators and merges set. Since level 7.
+/// The fields of a profile that moderators and merges set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ImportedProfileFields {

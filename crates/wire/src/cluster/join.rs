@@ -118,7 +118,7 @@ pub struct StoreRecord {
     pub is_unused: bool,
     /// Processes that still write.
     pub writers: Vec<String>,
-    /// `None` below level 12.
+    /// `None` if only releases up to 0.3.0 have used the store.
     pub topology: Option<TopologyCopy>,
 }
 
@@ -130,10 +130,10 @@ pub struct Members {
     /// `None` before the cluster is initialised.
     pub slots: Option<SlotCount>,
     pub nodes: Vec<(NodeId, String)>,
-    /// `None` before the cluster is initialised, and from nodes of release 0.3.0.
+    /// `None` before the cluster is initialised.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ClusterId>,
-    /// The newest start of each node. Empty from release 0.3.0.
+    /// The newest start of each node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub incarnations: Vec<(NodeId, Incarnation)>,
 }

@@ -43,7 +43,6 @@ pub struct KeyDeviceRecord {
     pub signature: String,
     /// The number of unclaimed one-time keys.
     pub one_time_keys: u32,
-    /// Since level 19.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub details: Open<KeyDeviceDetails>,
 }
@@ -71,7 +70,7 @@ pub struct PutKeyDevice {
     /// Keys with an id that the device has, or had recently, are skipped.
     pub one_time_keys: Vec<SignedKey>,
     pub fallback_key: Option<SignedKey>,
-    /// The sign-in of the caller's token. Since level 19.
+    /// The sign-in of the caller's token.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub sign_in: Open<Option<SignIn>>,
 }
@@ -226,9 +225,7 @@ impl KeysWrite {
         match self {
             Self::PutDevice(put) => Some(map.slot_of_user(put.address.user)),
             Self::RemoveDevice(it) | Self::Acknowledge { to: it, .. } => Some(map.slot_of_user(it.user)),
-            Self::Claim { slot, devices } | Self::ClaimFor { slot, devices, .. } => {
-                of_one_slot(map, *slot, devices.iter().map(|it| it.user))
-            }
+            Self::ClaimFor { slot, devices, .. } => of_one_slot(map, *slot, devices.iter().map(|it| it.user)),
             Self::Send { slot, messages, .. } => of_one_slot(map, *slot, messages.iter().map(|it| it.to.user)),
             Self::PutBackupHeader { user, .. }
             | Self::PutBackupEntries { user, .. }
@@ -241,9 +238,7 @@ impl KeysWrite {
     pub fn validate(&self) -> Result<(), InvalidKeys> {
         match self {
             Self::PutDevice(put) => put.validate(),
-            Self::Claim { devices, .. } | Self::ClaimFor { devices, .. } => {
-                count("devices", devices.len(), 1, KEYS_CLAIM_DEVICES_MAX)
-            }
+            Self::ClaimFor { devices, .. } => count("devices", devices.len(), 1, KEYS_CLAIM_DEVICES_MAX),
             Self::Send { messages, .. } => {
                 count("messages", messages.len(), 1, DEVICE_MESSAGES_MAX)?;
                 messages.iter().try_for_each(|it| text("body", &it.body, DEVICE_MESSAGE_BYTES))

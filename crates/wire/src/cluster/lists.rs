@@ -97,7 +97,7 @@ impl PreviewRecord {
     }
 }
 
-/// Further settings that a preview shows. Since level 14.
+/// Further settings that a preview shows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PreviewFields {

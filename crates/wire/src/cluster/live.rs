@@ -1,14 +1,13 @@
-//! Signals and streamed messages between processes. Since level 8.
+//! Signals and streamed messages between processes.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, SessionId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, SessionId, UserId};
 
 use super::AnswerWrite;
 use crate::{
     Custom,
     append::Authority,
     client::{Signal, StreamDelta},
-    level::{ANSWERS, APP_RULES, TURNS},
 };
 
 /// A signal or a stream operation, sent by a router to the owner of the conversation's slot.
@@ -62,19 +61,11 @@ pub struct DeliverLive {
 pub enum LivePush {
     Signal(Signal),
     Delta(StreamDelta),
-    /// A delta with `markdown` or `answer`, whose fields are named. Since level 18.
+    /// A delta with `markdown` or `answer`, whose fields are named.
     NamedDelta(#[serde(with = "crate::open::named")] StreamDelta),
 }
 
 impl LiveAction {
-    pub const fn level(&self) -> Level {
-        match self {
-            Self::Answer(AnswerWrite { turn: Some(_), .. }) => TURNS,
-            Self::Answer(_) | Self::Stop { .. } | Self::Append(StreamPart { markdown: true, .. }) => ANSWERS,
-            _ => APP_RULES,
-        }
-    }
-
     /// The users to whom a signal is addressed.
     pub fn users(&self) -> &[UserId] {
         if let Self::Signal { users: Some(users), .. } = self { users } else { &[] }
@@ -94,7 +85,6 @@ impl LivePush {
     pub fn content_bytes(&self) -> usize {
         match self {
             Self::Signal(signal) => signal.data.as_ref().map_or(0, |data| data.as_json().len()),
-            #[cfg(feature = "v0_5")]
             Self::NamedDelta(StreamDelta { text, answer: Some(answer), .. }) => text.len() + answer.parts.len(),
             Self::Delta(delta) | Self::NamedDelta(delta) => delta.text.len(),
         }

@@ -15,7 +15,7 @@ pub struct Attach {
     pub session: SessionId,
     /// The display name from the token. It is stored in the user's profile, unless the user has chosen a name.
     pub name: Option<String>,
-    /// Shown in the user's list of sessions, which omits a session without details. Since level 4.
+    /// Shown in the user's list of sessions, which omits a session without details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Box<SessionDetails>>,
 }
@@ -28,7 +28,7 @@ pub struct SessionDetails {
     pub version: String,
     /// When it connected, on its router's clock.
     pub since_ms: i64,
-    /// The team in the token. An account whose team is still undecided gets this one. Since level 18.
+    /// The team in the token. An account whose team is still undecided gets this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
 }
@@ -139,22 +139,21 @@ pub struct RowFields {
     /// The event that last changed the conversation's settings.
     pub settings_seq: Option<Seq>,
     pub kept: Option<Kept>,
-    /// Whether a mute was ever set through `kept`. Until then, a mute stored beside the row applies, as before level 2.
+    /// Whether a mute was ever set through `kept`. Until then, a mute stored beside the row applies.
     pub decides_mute: bool,
     /// The newest messages after `read_seq` that were sent on the user's behalf. `read_message_no` counts them as read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sent_on_behalf: Vec<Seq>,
-    /// Whether this is a direct conversation with a key. Since level 8.
+    /// Whether this is a direct conversation with a key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_key: bool,
-    /// Set for a closed direct conversation, whose users no longer share presence through it. Since level 8.
+    /// Set for a closed direct conversation, whose users no longer share presence through it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hides_presence: bool,
-    /// The conversation's latest deletion. Since level 8.
+    /// The conversation's latest deletion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted_seq: Option<Seq>,
-    /// For a current or former follower of a room: the log entry that last started or ended the following. Since level
-    /// 18.
+    /// For a current or former follower of a room: the log entry that last started or ended the following.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub following: Option<EventId>,
 }
@@ -179,7 +178,6 @@ pub struct Keep {
     pub origin: Option<SessionId>,
     pub change: Open<KeptChange>,
     pub threads_read: Vec<ThreadMark>,
-    /// Since level 19.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<UnreadableRange>,
 }
@@ -188,11 +186,6 @@ impl Keep {
     /// A change that no session has made.
     pub fn new(user: UserId, conversation: ConversationId, change: KeptChange) -> Self {
         Self { user, conversation, origin: None, change: Open::new(change), threads_read: Vec::new(), unreadable: None }
-    }
-
-    pub fn level(&self) -> tertulia_shard_map::Level {
-        let least = if self.unreadable.is_some() { crate::level::READING } else { crate::level::OPEN_FIELDS };
-        self.change.get().map_or(least, |it| it.level().max(least))
     }
 }
 
@@ -243,7 +236,6 @@ impl ProfileRecord {
     }
 }
 
-#[cfg(feature = "v0_5")]
 impl ProfileRecord {
     /// The user's team, which is empty for a bot or staff. `None` while it is undecided.
     pub fn team(&self) -> Option<&str> {
@@ -261,11 +253,9 @@ impl ProfileRecord {
             custom,
             app_data,
             merged_into,
-            #[cfg(feature = "v0_6")]
             bot: self.fields.get().is_some_and(|it| it.bot),
             // Erased and merged accounts are not shown as disabled. An erased one must look like a user without a name,
             // and a merged one continues under another id.
-            #[cfg(feature = "v0_6")]
             disabled: self.disabled && self.name.is_some() && merged_into.is_none(),
             ..crate::client::Profile::bare(self.user)
         }

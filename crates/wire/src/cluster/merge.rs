@@ -1,4 +1,4 @@
-//! The steps of a merge of two accounts that owners carry out (ADR 36). Since level 6.
+//! The steps of a merge of two accounts that owners carry out (ADR 36).
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::UserId;
@@ -22,7 +22,7 @@ pub enum MergedProfile {
 pub struct Party {
     pub user: UserId,
     pub blocks_peer: bool,
-    /// Whether the conversation has the setting `encrypted`, which outlasts its deletion. Since level 18.
+    /// Whether the conversation has the setting `encrypted`, which outlasts its deletion.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_encrypt: bool,
 }

@@ -1,8 +1,7 @@
 //! The cluster protocol, which routers, nodes, workers and `tertuliactl` speak over QUIC.
 //!
 //! Frames are MessagePack arrays, which are compact but positional. A new field goes at the end, and is omitted while
-//! it is empty or the cluster's [level](LEVEL) lacks it. [`Frame::for_version`] converts a frame for a process of
-//! another release.
+//! it is empty or the cluster's [level](LEVEL) lacks it.
 
 mod answers;
 pub mod call;
@@ -74,7 +73,7 @@ pub use retention::*;
 pub use rooms::*;
 pub use rpc::*;
 pub use schedule::*;
-pub use version::{ALPN, Dismissal, Introduction, Outdated, Version};
+pub use version::{ALPN, Dismissal, Introduction, Outdated};
 pub use written_setting::*;
 
 pub use crate::{
@@ -82,5 +81,5 @@ pub use crate::{
         Action, AnswerResponse, Append, AppendFacts, Authority, HandOver, OPENED, OpenDirect, Person, Treatment,
         Withdrawal, erasure_temp_id, server_temp_id,
     },
-    level::*,
+    level::{LEVEL, OLDEST},
 };

@@ -30,10 +30,10 @@ pub struct NewDevice {
     /// The push token. Anyone who has it can push to the device.
     pub token: String,
     pub app_version: String,
-    /// The sign-in that registers the device. Signing it out ends the registration. Since level 4.
+    /// The sign-in that registers the device. Signing it out ends the registration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sign_in: Option<Box<SignIn>>,
-    /// Since level 9, and only with `sign_in`.
+    /// Only with `sign_in`.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub options: Open<DeviceOptions>,
 }
@@ -70,7 +70,6 @@ pub struct DeviceRecord {
     pub platform: Platform,
     pub app_version: String,
     pub registered_at_ms: i64,
-    /// Since level 9.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub options: Open<DeviceOptions>,
 }
@@ -81,7 +80,6 @@ pub struct SetNotifications {
     pub user: UserId,
     pub mute: Option<Mute>,
     pub quiet: Option<QuietHours>,
-    /// Since level 9.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub preferences: Open<PushPreferences>,
 }
@@ -130,7 +128,6 @@ pub struct NotificationSettings {
     pub quiet: QuietHours,
     /// The conversations that are currently muted.
     pub mutes: Vec<Mute>,
-    /// Since level 9.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub preferences: Open<PushPreferences>,
 }
@@ -154,7 +151,7 @@ pub enum Notification {
         devices: Vec<NotificationDevice>,
         /// All unread messages, muted ones too.
         badge: u64,
-        /// Whether the notification must omit the message's content. Since level 9.
+        /// Whether the notification must omit the message's content.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         hides_previews: bool,
     },
@@ -210,7 +207,6 @@ pub struct NotificationDevice {
     pub device: DeviceId,
     pub platform: Platform,
     pub token: String,
-    /// Since level 9.
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub options: Open<DeviceOptions>,
 }

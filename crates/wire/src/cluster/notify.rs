@@ -1,4 +1,4 @@
-//! Calls for a notification's texts and badge, for withdrawals and tests, and about past attempts. Since level 9.
+//! Calls for a notification's texts and badge, for withdrawals and tests, and about past attempts.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId, Seq};
@@ -35,7 +35,7 @@ pub struct ConversationHeading {
     pub subject: Open<ConversationSubject>,
 }
 
-/// What a direct conversation is about, as set by the back end. Each field may be empty. Since level 14.
+/// What a direct conversation is about, as set by the back end. Each field may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConversationSubject {

@@ -1,4 +1,4 @@
-//! Calls that export and erase a person's data, since level 5; and that merge two accounts, since level 6.
+//! Calls that export and erase a person's data; and that merge two accounts.
 //!
 //! A *job* is a row in its user's slot. A router leases it, does the work by these calls, and saves its progress.
 
@@ -34,7 +34,7 @@ pub mod removed {
 pub enum PersonalJobKind {
     Erasure = 1,
     Export = 2,
-    /// The job belongs to the user who is merged into another. Since level 6.
+    /// The job belongs to the user who is merged into another.
     Merge = 3,
 }
 
@@ -152,11 +152,11 @@ pub enum ErasedRows {
     OfOthers(Slot),
     /// The data that remains of the user's deleted events, for `seq` above `after` and up to `up_to`.
     Derived { conversation: ConversationId, after: Seq, up_to: Seq },
-    /// The value that the user gave a setting, in the update event at `seq`. Since level 7.
+    /// The value that the user gave a setting, in the update event at `seq`.
     Setting { conversation: ConversationId, seq: Seq, setting: WrittenSetting },
-    /// The evidence that this slot's reports have copied from conversations that belong to the user. Since level 18.
+    /// The evidence that this slot's reports have copied from conversations that belong to the user.
     Evidence { slot: Slot, conversations: Vec<ConversationId> },
-    /// The copies of these messages in this slot's reports. Since level 19.
+    /// The copies of these messages in this slot's reports.
     Copies { slot: Slot, messages: Vec<EventId> },
 }
 
@@ -193,7 +193,7 @@ pub struct Involvement {
     pub joined_seq: Option<Seq>,
     /// The other user of a direct conversation, if this user has blocked them.
     pub blocks: Option<UserId>,
-    /// Since when the user is banned from the group. Since level 18.
+    /// Since when the user is banned from the group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub banned_at_ms: Option<i64>,
 }

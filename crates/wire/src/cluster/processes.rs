@@ -101,13 +101,12 @@ pub enum CheckScope {
         target: StoreId,
     },
     /// Whether anything blocks a store's writes, which is a problem, or a queue, which is a warning. Writes nothing.
-    /// This scope and the following ones need level 12.
     Serving,
     /// Commits in each store, and sends a probe through each queue to a worker.
     Probe,
     /// Whether slots can leave this store.
     MoveFrom(StoreId),
-    /// The node's disk and issuer. This scope and the following one need level 18.
+    /// The node's disk and issuer.
     Machine,
     /// Posts a test message to the monitor's webhook, and calls its heartbeat URL.
     TestAlert,

@@ -42,23 +42,22 @@ pub enum Refusal {
     Forbidden,
     #[error("internal error")]
     Internal,
-    /// The answer to [`Treatment::Withheld`]. Since level 5.
+    /// The answer to [`Treatment::Withheld`].
     #[error("withheld by moderation")]
     Withheld,
-    /// The conversation's slow mode requires the sender to wait. Since level 8.
+    /// The conversation's slow mode requires the sender to wait.
     #[error("the group is in slow mode")]
     SlowMode { retry_after_ms: u64 },
     #[error("`if_last_message_no` does not match: the newest `message_no` is {message_no}")]
     ConditionFailed { message_no: MessageNo },
     #[error("the stream lacks the text before this offset")]
     StreamGap,
-    /// The decision depends on users' teams or grants. Repeat the append with `AppendFacts::people`. Since level 18.
+    /// The decision depends on users' teams or grants. Repeat the append with `AppendFacts::people`.
     #[error("the profiles of the command's users are needed")]
     NeedsPeople,
-    /// Since level 18.
     #[error("the approval is already decided")]
     AlreadyDecided,
-    /// Like `NeedsPeople`, for members whom the command does not name. Add all of them, also those without a profile. Since level 19.
+    /// Like `NeedsPeople`, for members whom the command does not name. Add all of them, also those without a profile.
     #[error("the profiles of some members are needed")]
     NeedsMembers(Vec<tertulia_shard_map::UserId>),
 }

@@ -77,7 +77,7 @@ pub struct Remove {
     pub temp_id: String,
     pub conversation: Option<ConversationId>,
     pub since_ms: i64,
-    /// The group admin with whose rights the removal runs. Without it, the app's rights apply. Since level 19.
+    /// The group admin with whose rights the removal runs. Without it, the app's rights apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<UserId>,
 }
@@ -99,7 +99,6 @@ pub struct WrittenPage {
     pub messages: Vec<EventId>,
     /// `after` of the next page.
     pub next: Option<String>,
-    /// Since level 19.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reactions: Vec<AddedReaction>,
 }

@@ -1,4 +1,4 @@
-//! Calls about rooms (ADR 64). Since level 18.
+//! Calls about rooms (ADR 64).
 
 use std::collections::BTreeSet;
 
@@ -47,7 +47,6 @@ pub struct RoomRules {
     pub last_seq: Seq,
 }
 
-#[cfg(feature = "v0_5")]
 impl RoomRules {
     pub fn admit(&self, person: &Person, now_ms: i64) -> bool {
         self.settings.get().is_some_and(|settings| person.is_in_audience(settings, now_ms))

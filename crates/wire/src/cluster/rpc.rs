@@ -17,7 +17,7 @@ pub enum Frame {
     Notice(Notice),
 }
 
-/// The `id` of a call whose answer nobody reads. It is not answered, except by releases up to 0.3.0.
+/// The `id` of a call whose answer nobody reads. It is not answered.
 pub const ONE_WAY: u64 = u64::MAX;
 
 /// How long a node's subscription to a large group lasts, in milliseconds.
@@ -25,7 +25,6 @@ pub const INTEREST_MS: u64 = 10_000;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum CallReply {
-    Ping,
     Raft(Bytes),
     WatchMap(Option<Box<ShardMap>>),
     Propose {
@@ -97,7 +96,7 @@ pub enum CallReply {
     Processes(Box<ProcessReply>),
     Rooms(Box<RoomReply>),
     Writer(super::WriterState),
-    /// Like `Streams`, with named fields. Since level 18.
+    /// Like `Streams`, with named fields.
     NamedStreams(#[serde(with = "crate::open::named")] Vec<crate::client::StreamDelta>),
 }
 
@@ -145,13 +144,13 @@ pub enum Notice {
     Map(Box<ShardMap>),
     /// From a mailbox's owner to the router that holds the sessions.
     Push(PushBatch),
-    /// From a node to a router or a worker, which then sends `ProcessCall::Findings`. Since level 11.
+    /// From a node to a router or a worker, which then sends `ProcessCall::Findings`.
     Check,
-    /// Asks a router or a worker to send `ProcessCall::Facts`. Since level 12.
+    /// Asks a router or a worker to send `ProcessCall::Facts`.
     Describe,
-    /// Pushes of a crowded room. The router gives them a lower priority than its other work. Since level 17.
+    /// Pushes of a crowded room. The router gives them a lower priority than its other work.
     Crowd(CrowdBatch),
-    /// An event, or the back end's signal or delta, from a room's owner to a subscribed router. Since level 18.
+    /// An event, or the back end's signal or delta, from a room's owner to a subscribed router.
     Room(tertulia_shard_map::ConversationId, Box<PushItem>),
 }
 
@@ -168,7 +167,6 @@ pub struct NodeStatus {
     pub slots_owned: u32,
     pub slots_serving: u32,
     pub sessions: u64,
-    /// Since version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub levels: Option<Levels>,
     /// The stores in its configuration and in the map. Since version 3, and only together with `levels`, because fields
@@ -205,8 +203,7 @@ pub struct Levels {
 pub struct ProcessLevel {
     /// `node-1`, `router-2`, `worker-1`
     pub name: String,
-    /// `None` if the process does not report it.
-    pub version: Option<String>,
+    pub version: String,
     pub level: Level,
 }
 

@@ -9,33 +9,19 @@ pub enum WrittenSetting {
     Description,
     PictureUrl,
     Custom,
-    /// Since level 14.
-    #[cfg(feature = "v0_4")]
     AppData,
 }
 
 impl WrittenSetting {
-    pub const ALL: &[Self] = &[
-        Self::Description,
-        Self::PictureUrl,
-        Self::Custom,
-        #[cfg(feature = "v0_4")]
-        Self::AppData,
-    ];
+    pub const ALL: &[Self] = &[Self::Description, Self::PictureUrl, Self::Custom, Self::AppData];
     /// The settings that are cleared when the user who set them is erased. A group keeps its description and name.
-    pub const ERASED: &[Self] = &[
-        Self::PictureUrl,
-        Self::Custom,
-        #[cfg(feature = "v0_4")]
-        Self::AppData,
-    ];
+    pub const ERASED: &[Self] = &[Self::PictureUrl, Self::Custom, Self::AppData];
 
     pub const fn name(self) -> &'static str {
         match self {
             Self::Description => "description",
             Self::PictureUrl => "picture_url",
             Self::Custom => "custom",
-            #[cfg(feature = "v0_4")]
             Self::AppData => "app_data",
         }
     }
@@ -52,7 +38,6 @@ impl WrittenSetting {
             Self::Description => SettingsChange { description: Some(String::new()), ..none },
             Self::PictureUrl => SettingsChange { picture_url: Some(String::new()), ..none },
             Self::Custom => SettingsChange { custom: Some(Custom::default()), ..none },
-            #[cfg(feature = "v0_4")]
             Self::AppData => SettingsChange { app_data: Some(Custom::default()), ..none },
         }
     }

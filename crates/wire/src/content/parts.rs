@@ -48,7 +48,7 @@ pub struct Attachment {
     /// For a forwarded file, which may be another user's: the receipt that a router has checked.
     #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<String>,
-    /// A ThumbHash in base64. Since level 9.
+    /// A ThumbHash in base64.
     #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
     pub placeholder: Option<String>,
 }

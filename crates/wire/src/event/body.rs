@@ -45,13 +45,13 @@ pub struct GroupBody {
     /// For joining members: the last update before this event.
     #[serde(rename = "q", default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
-    /// Set if a merge of two accounts has made this change. Since level 6.
+    /// Set if a merge of two accounts has made this change.
     #[serde(rename = "m", default, skip_serializing_if = "Option::is_none")]
     pub replacement: Option<Replacement>,
-    /// For joining members who may read the past: their first event. Since level 8.
+    /// For joining members who may read the past: their first event.
     #[serde(rename = "f", default, skip_serializing_if = "Option::is_none")]
     pub first_seq: Option<Seq>,
-    /// With this `Left` the conversation is deleted, and all memberships end. Since level 8.
+    /// With this `Left` the conversation is deleted, and all memberships end.
     #[serde(rename = "d", default, skip_serializing_if = "std::ops::Not::not")]
     pub deleted: bool,
 }
@@ -92,16 +92,13 @@ pub fn decode_message(bytes: &[u8]) -> Result<MessageBody, BodyError> {
     decode(bytes)
 }
 
-/// The encoded message without what an older cluster drops: `placeholders`, `media`, `link` and `markdown`. `None` if it
-/// has none.
+/// The encoded message without its hints: `placeholders`, `media`, `link` and `markdown`. `None` if it has none.
 pub fn without_hints(bytes: &[u8]) -> Option<Bytes> {
     // Skip decoding unless the bytes contain one of these fields' MessagePack keys, which few bodies do.
     if !bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'p' | b'v' | b'u' | b'w'])) {
         return None;
     }
-    let has_hints =
-        |it: &MessageBody| it.has_placeholders() || !it.media.is_empty() || it.link.is_some() || it.markdown;
-    let mut body = decode_message(bytes).ok().filter(has_hints)?;
+    let mut body = decode_message(bytes).ok().filter(MessageBody::has_hints)?;
     body.attachments.iter_mut().for_each(|file| file.placeholder = None);
     (body.media, body.link, body.markdown) = (Vec::new(), None, false);
     Some(encode_message(&body))

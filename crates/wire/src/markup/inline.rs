@@ -93,7 +93,7 @@ fn host_of(url: &str) -> Option<String> {
         return (consists_of(name, "_.+'-") && consists_of(domain, ".-")).then(|| address.to_owned());
     }
     let number = after_prefix(url, "tel:")?;
-    let digits = number.strip_prefix('+').unwrap_or(number);
+    let digits = number.trim_prefix('+');
     (!digits.is_empty() && digits.chars().all(|letter| letter.is_ascii_digit() || letter == '-'))
         .then(|| number.to_owned())
 }

@@ -75,7 +75,7 @@ impl Sources {
     }
 }
 
-/// The node itself and the processes that are connected to it. Empty for a node of the first release.
+/// The node itself and the processes that are connected to it.
 pub fn connected(status: &NodeStatus) -> impl Iterator<Item = (PeerName, &ProcessLevel)> {
     let processes = status.levels.iter().flat_map(|levels| &levels.processes);
     processes.filter_map(|process| Some((process.name.parse().ok()?, process)))

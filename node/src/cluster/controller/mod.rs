@@ -15,7 +15,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_shard_map::{
     Change, Level, MapVersion, NodeId, Outages, Plan, ShardMap, TopologyChange, plan_around, take_over,
 };
-use tertulia_wire::cluster::{Call, SHARED_TABLES, TOPOLOGY};
+use tertulia_wire::cluster::{Call, OLDEST};
 use tokio::{
     sync::watch,
     time::{Instant, MissedTickBehavior, interval, sleep, timeout},
@@ -31,7 +31,6 @@ use crate::{
         store_probe::StoreProbe,
     },
     errors, metrics as names,
-    store::Layout,
 };
 
 /// How many heartbeats a node sends per `node_timeout`.
@@ -56,18 +55,6 @@ pub struct Levels {
     pub peer_versions: PeerVersions,
     /// The configured cap, which keeps a rollback possible.
     pub max: Level,
-}
-
-impl Levels {
-    /// The table layout for a new store. A new cluster creates its stores while still at level 0, so the level that it
-    /// is about to reach is used then.
-    pub fn layout_of_new_stores(&self, map: &ShardMap) -> Layout {
-        let level = match map.level() {
-            Level::ZERO => self.peer_versions.processes().iter().map(|it| it.level).fold(self.max, Level::min),
-            level => level,
-        };
-        if level >= SHARED_TABLES { Layout::Shared } else { Layout::PerSlot }
-    }
 }
 
 /// The failure detector and slot planner. Cheap to clone; clones share their state.
@@ -168,7 +155,7 @@ impl Controller {
                     }
                     // Delay rebalancing when a node joins: its first heartbeat may report that it wants no slots yet.
                     let started_before = std::mem::replace(&mut started, heartbeat::started(&map).count());
-                    if started > started_before && map.level() >= TOPOLOGY {
+                    if started > started_before {
                         stable_since = Instant::now();
                     }
                     if proposal.is_none() && matches!(*self.raft.leadership().borrow(), Leadership::Leading { .. }) {
@@ -181,7 +168,7 @@ impl Controller {
 
     /// Announces this node's shutdown, and waits until other nodes own its slots, if any can take them.
     pub async fn hand_over(&self) {
-        if self.raft.map().borrow().as_ref().is_some_and(|map| map.level() >= TOPOLOGY) {
+        if self.raft.map().borrow().as_ref().is_some_and(|map| map.level() >= OLDEST) {
             let stopping = TopologyChange::NodeStopping { node: self.node };
             let _recorded_or_not = self.raft.propose_anywhere(stopping.into(), RECORD_STOP_TIMEOUT).await;
         }
@@ -246,7 +233,9 @@ impl Controller {
         }
         *balanced = is_stable.then(|| map.version());
         let supported = self.levels.peer_versions.supported_by_all(map, self.node, Instant::now());
-        let to = supported.map(|level| level.min(self.levels.max)).filter(|level| is_stable && *level > map.level())?;
+        let to = supported
+            .map(|level| level.min(self.levels.max))
+            .filter(|level| is_stable && *level > map.level() && *level >= OLDEST)?;
         Some(async move { raise_level(&raft, to).await }.boxed())
     }
 }

@@ -10,7 +10,7 @@ use tokio::{
 
 use super::{comparison::Compared, progress::Progresses, steps::Stage};
 use crate::{
-    cluster::{controller::Levels, raft::Raft},
+    cluster::raft::Raft,
     errors, metrics as names,
     store::{StoreError, Stores},
 };
@@ -33,7 +33,6 @@ pub struct Driver {
     pub bytes_per_second: u64,
     pub sealed_max: Duration,
     pub progresses: Progresses,
-    pub levels: Levels,
 }
 
 /// When a copy began to fail, and its progress at that time.

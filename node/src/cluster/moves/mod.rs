@@ -23,10 +23,7 @@ use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 use self::driver::Driver;
 pub use self::progress::Progresses;
 use crate::{
-    cluster::{
-        controller::Levels,
-        raft::{Leadership, Raft},
-    },
+    cluster::raft::{Leadership, Raft},
     errors,
     store::{StoreError, Stores},
 };
@@ -46,7 +43,6 @@ pub struct Mover {
     /// How long a driver leaves slots sealed before it proposes to abort.
     pub sealed_max: Duration,
     pub progresses: Progresses,
-    pub levels: Levels,
 }
 
 impl Mover {
@@ -74,7 +70,6 @@ impl Mover {
                         bytes_per_second: self.bytes_per_second,
                         sealed_max: self.sealed_max,
                         progresses: self.progresses.clone(),
-                        levels: self.levels.clone(),
                     };
                     AbortOnDropHandle::new(tokio::spawn(driver.run()))
                 });

@@ -45,7 +45,7 @@ impl Stage<'_> {
         self.report_stage(MoveStage::Preparing);
         // The target may be a store that no node has used yet.
         let stamp = Stamp { cluster: self.map.cluster(), slots: self.map.slot_count() };
-        self.target.prepare(stamp, self.driver.levels.layout_of_new_stores(self.map)).await?;
+        self.target.prepare(stamp).await?;
         let (source, target) = (self.end(self.source).await?, self.end(self.target).await?);
         target.check_same_schema(&source).await?;
         let filling = match self.begun(&source, &target).await? {
@@ -279,7 +279,7 @@ impl Stage<'_> {
     async fn drop_slots(&self, end: &MoveEnd) -> Result<(), StoreError> {
         for slot in end.give_up().await? {
             // Drop the log first, so that a partly deleted slot cannot be mistaken for a complete one.
-            end.drop_partitions(slot).await?;
+            end.drop_partition(slot).await?;
             end.delete_rows(slot).await?;
         }
         Ok(())

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use openraft::{BasicNode, ChangeMembers, rt::WatchReceiver};
 use tertulia_shard_map::{MAX_VOTERS, NodeId, RaftMembers};
-use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
+use tertulia_wire::cluster::MembershipChange;
 use tokio::sync::MutexGuard;
 
 use super::{
@@ -40,7 +40,7 @@ impl Raft {
                 let learn = || self.inner.raft.add_learner(node.get().into(), BasicNode::new(&address), true);
                 self.write(CATCH_UP_TIMEOUT, learn).await?;
                 let voters = self.members().map_or(0, |(members, _)| members.voters.len());
-                if voters >= MAX_VOTERS && self.level() >= TOPOLOGY {
+                if voters >= MAX_VOTERS {
                     return Ok(());
                 }
                 self.change_members(ChangeMembers::AddVoterIds(ids([&node])), Former::Leave).await

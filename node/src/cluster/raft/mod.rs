@@ -53,7 +53,7 @@ use tertulia_runtime::{
     rpc::CallOptions,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{Level, NodeId, ShardMap};
+use tertulia_shard_map::{NodeId, ShardMap};
 use tertulia_wire::cluster::Call;
 use tokio::{
     sync::watch,
@@ -254,10 +254,6 @@ impl Raft {
     /// Uses the address that a node has reported directly. It cannot update the map until the leader reaches it there.
     pub fn found_at(&self, node: NodeId, address: &str) {
         self.inner.peers.moved(node, address);
-    }
-
-    fn level(&self) -> Level {
-        self.inner.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level())
     }
 
     /// Stops taking part, answers nothing more, and closes the log.

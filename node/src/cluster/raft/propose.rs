@@ -10,7 +10,7 @@ use openraft::{
 };
 use tertulia_runtime::rpc::{CallError, CallOptions};
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, NodeId, ShardMap};
-use tertulia_wire::cluster::{Refusal, TOPOLOGY};
+use tertulia_wire::cluster::Refusal;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
@@ -69,9 +69,6 @@ impl Raft {
     /// After [`ProposeError::Timeout`], and after [`ProposeError::NotLeader`] where the leadership was lost meanwhile,
     /// the change may still be applied. Proposing it again is safe: a change names what it expects.
     pub async fn propose(&self, change: Change) -> Result<MapVersion, ProposeError> {
-        if matches!(change, Change::Topology(_)) && self.level() < TOPOLOGY {
-            return Err(ProposeError::Refused(ChangeRefused::LevelTooLow(TOPOLOGY)));
-        }
         match self.write(COMMIT_TIMEOUT, || self.inner.raft.client_write(change.clone())).await? {
             EntryOutcome::Applied(version) => Ok(version),
             EntryOutcome::Refused(refused) => Err(ProposeError::Refused(refused)),

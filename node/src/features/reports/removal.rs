@@ -5,8 +5,7 @@ use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
 use tertulia_wire::{
     Open, ReactionChange,
     cluster::{
-        Action, AddedReaction, Append, AppendFacts, Authority, ROOMS, Refusal, WrittenRead, call::personal,
-        server_temp_id,
+        Action, AddedReaction, Append, AppendFacts, Authority, Refusal, WrittenRead, call::personal, server_temp_id,
     },
     reports::Removal,
 };
@@ -82,11 +81,10 @@ async fn next_conversation(
         let before = id.to_u128().checked_sub(1).map(ConversationId::from_u128);
         anyhow::Ok(store.next_conversation(slot, epoch, user, before).await? == Some(id))
     };
-    let has_rooms = peers.level() >= ROOMS;
     let mut after = match done {
-        Some(id) if has_rooms && !is_in_inbox(id).await? => done,
+        Some(id) if !is_in_inbox(id).await? => done,
         _ => match store.next_conversation(slot, epoch, user, done).await? {
-            None if has_rooms => None,
+            None => None,
             next => return Ok(next),
         },
     };

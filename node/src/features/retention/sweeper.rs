@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, Slot};
-use tertulia_wire::cluster::{FollowAction, FollowChange, Refusal, ReleasedFile, SAFETY};
+use tertulia_wire::cluster::{FollowAction, FollowChange, Refusal, ReleasedFile};
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep_until},
@@ -63,9 +63,6 @@ impl Sweeper {
 
     /// Runs one step in the most overdue slot. Returns when to continue: the pause is as long as the step took.
     async fn work(&mut self) -> Result<Instant, Superseded> {
-        if self.parts.map.borrow().as_ref().is_none_or(|map| map.level() < SAFETY) {
-            return Ok(Instant::now() + TICK);
-        }
         let looks = self.looked_at.elapsed() >= TICK;
         if looks {
             self.follow_slots().await;

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use tertulia_runtime::config::SearchConfig;
 use tertulia_shard_map::{ShardMap, UserId};
-use tertulia_wire::{cluster::SEARCH, words::Folding};
+use tertulia_wire::cluster::OLDEST;
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep},
@@ -24,14 +24,12 @@ pub struct Unfinished {
 /// Continues the indexing that searches left unfinished, one step each in turn. It pauses as long as each step took.
 pub async fn finish(
     store: Store,
-    map: watch::Receiver<Option<Arc<ShardMap>>>,
     again: mpsc::Sender<Unfinished>,
     mut inputs: mpsc::Receiver<Unfinished>,
 ) -> anyhow::Result<()> {
     while let Some(mut next) = inputs.recv().await {
-        let Some(folding) = map.borrow().as_ref().map(|map| Folding::at(map.level())) else { continue };
         let began = Instant::now();
-        match store.index_messages(next.user, &mut next.behind, folding, text::indexed).await {
+        match store.index_messages(next.user, &mut next.behind, text::indexed).await {
             Ok(()) if next.behind.is_empty() => {}
             Ok(()) => drop(again.try_send(next)),
             Err(error) => {
@@ -50,13 +48,12 @@ pub async fn tidy(
 ) -> anyhow::Result<()> {
     loop {
         sleep(Duration::from_millis(config.tidy_ms)).await;
-        let current = map.borrow().clone();
-        let Some(current) = current.filter(|map| map.stores().any(|(id, _)| id == store.id())) else { continue };
-        // Do not index names below this level: older nodes change them without updating the index.
-        let config = SearchConfig { people: config.people && current.level() >= SEARCH, ..config };
+        if map.borrow().as_ref().is_none_or(|map| map.level() < OLDEST || map.store(store.id()).is_none()) {
+            continue;
+        }
         let round = async {
             store.tidy_search(&config).await?;
-            while config.people && !store.index_names(None, Folding::at(current.level()), text::endings).await? {}
+            while config.people && !store.index_names(None, text::endings).await? {}
             Ok::<_, StoreError>(())
         };
         if let Err(error) = round.await {

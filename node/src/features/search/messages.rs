@@ -8,7 +8,6 @@ use tertulia_wire::{
     EventRecord,
     client::{FoundMessage, SearchMessages, SearchOrder, SearchPage, SearchRank},
     limits::SEARCH_PAGE_DEFAULT,
-    words::Folding,
 };
 use tokio::{
     task::spawn_blocking,
@@ -52,7 +51,7 @@ impl Search {
         conversations: &[ConversationId],
         command: &SearchMessages,
     ) -> Result<Option<SearchPage>, StoreError> {
-        let Some(wanted) = SearchTerms::read(Folding::at(map.level()), &command.text) else {
+        let Some(wanted) = SearchTerms::read(&command.text) else {
             return Ok(Some(SearchPage::default()));
         };
         let limit = command.limit.unwrap_or(SEARCH_PAGE_DEFAULT);
@@ -94,7 +93,7 @@ impl Searching<'_> {
     async fn in_store(&self, index: &Index, conversations: &[Located]) -> Result<Candidates, StoreError> {
         let mut found = Candidates::default();
         for some in conversations.chunks(CONVERSATIONS_AT_ONCE) {
-            let scope = index.store.searchable(self.user, some, self.wanted.folding).await?;
+            let scope = index.store.searchable(self.user, some).await?;
             if !scope.is_empty() {
                 found.has_scope = true;
                 found.incomplete |= !self.catch_up(index, &scope).await?;
@@ -112,7 +111,7 @@ impl Searching<'_> {
                 let _queued_or_not = index.unfinished.try_send(Unfinished { user: self.user, behind });
                 return Ok(false);
             }
-            index.store.index_messages(self.user, &mut behind, self.wanted.folding, text::indexed).await?;
+            index.store.index_messages(self.user, &mut behind, text::indexed).await?;
         }
         Ok(scope.iter().all(|it| it.first_seq.is_some()))
     }

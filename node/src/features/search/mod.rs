@@ -44,7 +44,7 @@ pub fn start(config: SearchConfig, stores: &Stores, raft: &Raft) -> Search {
     let indexes = stores.each(move |store, tasks| {
         let (unfinished, inputs) = mpsc::channel(UNFINISHED_MAX);
         let task = |what| TaskSpec::fatal(format!("{what} of store {}", store.id())).abort_last();
-        tasks.spawn(task("search index"), indexer::finish(store.clone(), map.clone(), unfinished.clone(), inputs));
+        tasks.spawn(task("search index"), indexer::finish(store.clone(), unfinished.clone(), inputs));
         tasks.spawn(task("search index cleanup"), indexer::tidy(store.clone(), config, map.clone()));
         Index { store: store.clone(), unfinished }
     });

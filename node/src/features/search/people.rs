@@ -5,7 +5,6 @@ use tertulia_shard_map::{ShardMap, StoreId, UserId};
 use tertulia_wire::{
     client::{ProfileList, SearchPeople},
     limits::SEARCH_PAGE_DEFAULT,
-    words::Folding,
 };
 use tokio::time::Instant;
 
@@ -20,13 +19,12 @@ impl Search {
         team: Option<&str>,
         command: &SearchPeople,
     ) -> Result<ProfileList, StoreError> {
-        let folding = Folding::at(map.level());
-        let endings = text::endings(folding, &command.text);
+        let endings = text::endings(&command.text);
         let Some(beginning) = endings.first() else { return Ok(ProfileList { users: Vec::new() }) };
         let (limit, index_until) = (command.limit.unwrap_or(SEARCH_PAGE_DEFAULT), Instant::now() + INDEXING_TIMEOUT);
         let in_store = |id| async move {
             let store = &self.indexes.get(&id).ok_or(StoreError::Unavailable(None))?.store;
-            while !store.index_names(Some(user), folding, text::endings).await? && Instant::now() < index_until {}
+            while !store.index_names(Some(user), text::endings).await? && Instant::now() < index_until {}
             store.find_people(user, team, beginning, limit).await
         };
         let stores: Vec<StoreId> = map.stores().map(|(id, _)| id).collect();

@@ -9,7 +9,7 @@ use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
     client::ExcerptPart,
     decode_message,
-    words::{Folding, Word},
+    words::{self, Word},
 };
 
 use crate::store::IndexedText;
@@ -32,17 +32,17 @@ pub fn of_body(body: &[u8]) -> Option<String> {
     Some(lines.join("\n"))
 }
 
-pub fn indexed(folding: Folding, conversation: ConversationId, body: &[u8]) -> IndexedText {
-    let Some(text) = of_body(body).map(|text| folding.folded(&text)) else { return IndexedText::default() };
+pub fn indexed(conversation: ConversationId, body: &[u8]) -> IndexedText {
+    let Some(text) = of_body(body).map(|text| words::folded(&text)) else { return IndexedText::default() };
     let mut terms = trigrams(&text);
     terms.push(conversation.to_string());
     IndexedText { folded: format!(" {text} "), terms: terms.join(" ") }
 }
 
 /// The normalised suffixes of a name that start at each of its words.
-pub fn endings(folding: Folding, name: &str) -> Vec<String> {
-    let ending = |word: Word| folding.folded(&name[word.at.start..]).chars().take(NAME_CHARACTERS).collect();
-    folding.words(name).filter(|word| !word.folded.is_empty()).take(NAME_WORDS).map(ending).collect()
+pub fn endings(name: &str) -> Vec<String> {
+    let ending = |word: Word| words::folded(&name[word.at.start..]).chars().take(NAME_CHARACTERS).collect();
+    words::words(name).take(NAME_WORDS).map(ending).collect()
 }
 
 /// The distinct trigrams, quoted for Postgres. ASCII punctuation becomes a space, because it is `tsquery` syntax.
@@ -57,15 +57,14 @@ fn trigrams(folded: &str) -> Vec<String> {
 /// The normalised, space-separated parts of a query. A message must contain all of them.
 pub struct SearchTerms {
     parts: Vec<String>,
-    pub folding: Folding,
 }
 
 impl SearchTerms {
     /// Parses a query. `None` if it has no letter or digit.
-    pub fn read(folding: Folding, text: &str) -> Option<Self> {
-        let parts = text.split_whitespace().map(|part| folding.folded(part).trim().to_owned());
+    pub fn read(text: &str) -> Option<Self> {
+        let parts = text.split_whitespace().map(|part| words::folded(part).trim().to_owned());
         let parts: Vec<String> = parts.filter(|part| !part.is_empty()).collect();
-        (!parts.is_empty()).then_some(Self { parts, folding })
+        (!parts.is_empty()).then_some(Self { parts })
     }
 
     pub fn terms(&self, conversations: impl Iterator<Item = ConversationId>) -> String {
@@ -113,7 +112,7 @@ impl SearchTerms {
     /// The byte ranges of the matching words, in order.
     fn found_in(&self, text: &str) -> Option<Vec<Range<usize>>> {
         let (mut all, mut places) = (String::new(), Vec::new());
-        for Word { at, folded } in self.folding.words(text) {
+        for Word { at, folded } in words::words(text) {
             places.push((at, all.len()..all.len() + folded.len()));
             all.extend([&folded, " "]);
         }
@@ -136,7 +135,7 @@ mod tests {
 
     fn excerpt(wanted: &str, text: &str) -> Option<String> {
         let shown = |it: ExcerptPart| if it.found { format!("[{}]", it.text) } else { it.text };
-        Some(SearchTerms::read(Folding::Unicode, wanted)?.excerpt(text)?.into_iter().map(shown).collect())
+        Some(SearchTerms::read(wanted)?.excerpt(text)?.into_iter().map(shown).collect())
     }
 
     #[test]
@@ -160,13 +159,13 @@ mod tests {
     #[test]
     fn folding_never_yields_an_sql_like_metacharacter() {
         let letters: String = ('\0'..='\u{1ffff}').collect();
-        assert!(!Folding::Unicode.folded(&letters).contains(['%', '_', '\\', '\0']));
+        assert!(!words::folded(&letters).contains(['%', '_', '\\', '\0']));
     }
 
     proptest! {
         #[test]
         fn any_searchable_text_matches_itself_as_a_query(text in "[^\\s]{1,80}") {
-            prop_assert_eq!(excerpt(&text, &text).is_some(), SearchTerms::read(Folding::Unicode, &text).is_some());
+            prop_assert_eq!(excerpt(&text, &text).is_some(), SearchTerms::read(&text).is_some());
         }
     }
 }

@@ -1,16 +1,11 @@
 //! Feeds the [`ledger`](super::ledger) and performs the work that is due.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tertulia_queue::JobStatus;
 use tertulia_runtime::clock;
-use tertulia_shard_map::{Epoch, EventId, ShardMap, Slot, StoreId};
-use tertulia_wire::{Topic, cluster::APP_RULES};
-use tokio::{
-    sync::{mpsc, watch},
-    task::JoinSet,
-    time::sleep,
-};
+use tertulia_shard_map::{Epoch, EventId, Slot, StoreId};
+use tokio::{sync::mpsc, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -22,7 +17,7 @@ use crate::{
     jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     log::lanes::Lanes,
     metrics as names,
-    store::{StoreError, Stores, WebhookPage, WebhookSubject},
+    store::{StoreError, Stores, WebhookPage},
 };
 
 const BATCHES_AT_ONCE: usize = 64;
@@ -47,7 +42,6 @@ pub(super) struct LedgerParts {
     pub batches: mpsc::Receiver<CommittedBatch>,
     pub control_rx: mpsc::UnboundedReceiver<WebhookInput>,
     pub log_reader: LogReader,
-    pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub enqueuer: Enqueuer<Due>,
     pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
     pub stores: Stores,
@@ -57,7 +51,6 @@ pub(super) struct LedgerParts {
 struct Driver {
     log_reader: LogReader,
     ledger: Ledger,
-    map: watch::Receiver<Option<Arc<ShardMap>>>,
     /// This follower's share of the gauge of pending webhooks.
     counted: usize,
     enqueuer: Enqueuer<Due>,
@@ -68,12 +61,11 @@ struct Driver {
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let LedgerParts { settings, mut batches, mut control_rx, log_reader, map, enqueuer, mut outcomes, stores, lanes } =
+    let LedgerParts { settings, mut batches, mut control_rx, log_reader, enqueuer, mut outcomes, stores, lanes } =
         parts;
     let mut driver = Driver {
         log_reader,
         ledger: Ledger::new(settings),
-        map,
         counted: 0,
         enqueuer,
         stores,
@@ -144,14 +136,7 @@ impl Driver {
     /// Offers due jobs to the queue, and starts pending log reads.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
-        self.enqueuer.offer(now_ms, || {
-            let mut due = self.ledger.due(now_ms, AT_ONCE);
-            // Older workers understand only `message.created`. Other jobs stay pending until the level rises.
-            if self.map.borrow().as_ref().is_none_or(|map| map.level() < APP_RULES) {
-                due.retain(|due| due.item.subject == WebhookSubject::Topic(Topic::MessageCreated));
-            }
-            due
-        });
+        self.enqueuer.offer(now_ms, || self.ledger.due(now_ms, AT_ONCE));
         for Cursor { slot, epoch, store, event } in self.ledger.take_cursors() {
             if let Some(lane) = self.lanes.of(store, slot) {
                 lane.advance_cursor(slot, epoch, self.log_reader.consumer, event);

@@ -23,9 +23,9 @@ use tertulia_runtime::{
     config::Config,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{ShardMap, Slot, StoreId, UserId};
+use tertulia_shard_map::{Slot, StoreId, UserId};
 use tertulia_wire::WebhookJob;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 
 use self::{
     driver::{LedgerParts, WebhookInput, run},
@@ -53,7 +53,6 @@ pub struct WebhookParts {
     pub stores: Stores,
     pub lanes: Lanes,
     pub redis: RedisClient,
-    pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub best_effort: BestEffort,
 }
 
@@ -103,7 +102,6 @@ pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> W
             outcomes,
             stores: parts.stores.clone(),
             lanes: parts.lanes.clone(),
-            map: parts.map.clone(),
         };
         supervisor.spawn(TaskSpec::fatal(log_reader.consumer.as_str()), run(parts, supervisor.token()));
         FollowerHandle { log_reader, batches, control }

@@ -12,7 +12,7 @@ use std::{
 use rand::RngExt;
 use tertulia_runtime::clock;
 use tertulia_shard_map::{EventId, Slot};
-use tertulia_wire::cluster::{CallReply, DeliverTyping, Refusal, WRITE_BEHIND};
+use tertulia_wire::cluster::{CallReply, DeliverTyping, Refusal};
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep, sleep_until},
@@ -215,8 +215,7 @@ impl Committer {
     /// The journal is off while slots move out of the store: sealing a slot applies this node's whole journal, which
     /// would pause writes for too long.
     fn journal_intake(&self) -> Intake {
-        let may_add = self.peers.level() >= WRITE_BEHIND && !self.peers.is_moving_out_of(self.lane.store_id());
-        if may_add { Intake::Open } else { Intake::Closed }
+        if self.peers.is_moving_out_of(self.lane.store_id()) { Intake::Closed } else { Intake::Open }
     }
 
     fn accept(&mut self, queued: Queued) {
@@ -307,7 +306,6 @@ impl Committer {
             commands.into_iter().for_each(|command| self.answer(command, Err(Refusal::StoreUnavailable)));
             return Ok(());
         }
-        self.log.set_level(self.peers.level());
         let pairs: Vec<(Slot, &Request)> = commands.iter().map(|c| (c.slot, &c.request)).collect();
         let mut entropy = || rand::rng().random::<u128>();
         let previous = self.positions(&pairs);

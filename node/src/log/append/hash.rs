@@ -35,8 +35,7 @@ pub fn payload_hash(append: &Append) -> i64 {
     hash.digest() as i64
 }
 
-/// A message's body without [hints](without_hints), if it has any. They are not hashed: they are dropped
-/// while the cluster's level is too low, and the level can rise between two attempts.
+/// A message's body without [hints](without_hints), if it has any. The stored hashes leave them out.
 pub fn bare_body(append: &Append) -> Option<Bytes> {
     match &append.action {
         // A message with hints always has `facts`, so others need no decoding.

@@ -10,8 +10,8 @@ mod wanted;
 use std::collections::{BTreeMap, HashMap};
 
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Level, Slot};
-use tertulia_wire::cluster::{Action, Append, CallReply, GroupSize, LEVEL, Refusal};
+use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
+use tertulia_wire::cluster::{Action, Append, CallReply, GroupSize, Refusal};
 
 use self::acknowledgements::appended_whole;
 pub use self::acknowledgements::{answer_duplicate, appended};
@@ -41,7 +41,6 @@ pub struct Log {
     fanout_limit: u64,
     /// The events of the current batch whose text moderation has masked.
     masked: Vec<EventId>,
-    level: Level,
     config: ConversationsConfig,
     streams: Streams,
     answers: OpenAnswers,
@@ -54,7 +53,6 @@ impl Log {
             conversations: Generations::in_rounds(CONVERSATIONS),
             fanout_limit,
             masked: Vec::new(),
-            level: LEVEL,
             config: ConversationsConfig::default(),
             streams: Streams::default(),
             answers: OpenAnswers::default(),
@@ -115,11 +113,6 @@ impl Log {
 
     pub(super) fn has(&self, id: ConversationId) -> bool {
         self.conversations.contains(&id)
-    }
-
-    /// Sets the cluster's level. Until the first call, the level is the highest that this release supports.
-    pub(super) const fn set_level(&mut self, level: Level) {
-        self.level = level;
     }
 
     /// Evicts conversations that were not used recently. Call it before [`want`](Self::want) for a batch's commands.
@@ -212,7 +205,6 @@ impl Log {
             at_ms,
             fanout_limit: self.fanout_limit,
             config: self.config,
-            level: self.level,
             owned,
         };
         let decision = match request {

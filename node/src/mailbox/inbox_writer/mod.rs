@@ -24,7 +24,7 @@ use std::{
 
 use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, ShardMap, Slot};
-use tertulia_wire::cluster::{BlockChange, Refusal, SAFETY};
+use tertulia_wire::cluster::{BlockChange, Refusal};
 use tokio::{
     sync::{mpsc, watch},
     task::yield_now,
@@ -184,7 +184,7 @@ impl InboxWriter {
         // If a stream was dropped, write everything now: its sender retries only once the whole call is answered.
         round.writes_all |= round.folds.len() < received;
         let deliveries = self.choose_rows(&mut round, &mut changes);
-        let first_seen_ms = self.map.borrow().as_ref().is_some_and(|map| map.level() >= SAFETY).then(clock::unix_ms);
+        let first_seen_ms = clock::unix_ms();
         let decide = |person: &mut PersonJob| !people::decide(&mut self.memory, &mut changes, person, first_seen_ms);
         let refused: Vec<PersonJob> = round.people.extract_if(.., decide).collect();
         for person in refused {

@@ -24,7 +24,7 @@ use crate::{
 /// Applies the job to `changes`. Returns false if the user may not sign in.
 ///
 /// A new profile records `first_seen_ms`, unless it is imported.
-pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: Option<i64>) -> bool {
+pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: i64) -> bool {
     let committed = match memory.profile(job.user) {
         Some(committed) => committed.cloned(),
         // The profile was evicted from the cache. The job will be answered with `StoreUnavailable`.
@@ -75,7 +75,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         }
     };
     if known.is_none() && !matches!(job.what, PersonWork::ImportProfile(_)) {
-        next.record.fields.change(|fields| fields.first_seen_ms = first_seen_ms);
+        next.record.fields.change(|fields| fields.first_seen_ms = Some(first_seen_ms));
     }
     if known.as_ref() != Some(&next) {
         let origin = match changes.profiles.get(&job.user) {

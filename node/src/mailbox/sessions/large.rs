@@ -7,7 +7,7 @@ use tertulia_runtime::rpc::ConnectionId;
 use tertulia_shard_map::{ConversationId, SessionId, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, Trace,
-    cluster::{Announcement, CROWDS, CrowdBatch, Head, Notice, SessionGroup},
+    cluster::{Announcement, CrowdBatch, Head, Notice, SessionGroup},
 };
 use tokio::time::Instant;
 
@@ -26,7 +26,7 @@ impl Sessions {
             self.leave(*user, record, pushes);
         }
         self.large.announced(record.conversation, record.seq);
-        if self.level < CROWDS || record.is_imported() || is_deletion(record) {
+        if record.is_imported() || is_deletion(record) {
             return self.push_announcement(&announcement, pushes);
         }
         let members = self.large.member_count(record.conversation);

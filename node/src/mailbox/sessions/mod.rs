@@ -19,7 +19,7 @@ use tertulia_runtime::{
     rpc::{Connection, ConnectionId, Responder},
     telemetry::traces::Traces,
 };
-use tertulia_shard_map::{Epoch, EventId, KeyDeviceId, Level, SessionId, Slot, StoreId, UserId};
+use tertulia_shard_map::{Epoch, EventId, KeyDeviceId, SessionId, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{
     Announcement, Attach, CallReply, Deliver, DeliverLive, DeliverTyping, Few, Notice, PushItem, Refusal,
     SessionDetails,
@@ -39,7 +39,7 @@ use super::{
     pushes::Pushes,
     updates::SessionUpdate,
 };
-use crate::{cluster::peers::Peers, jobs::notify::NotifyHandle, metrics as names, store::PerStore};
+use crate::{jobs::notify::NotifyHandle, metrics as names, store::PerStore};
 
 const INPUTS_AT_ONCE: usize = 256;
 
@@ -76,7 +76,6 @@ pub struct SessionsParts {
     pub(super) notify: NotifyHandle,
     pub(super) interest: InterestHandle,
     pub(super) traces: Traces,
-    pub(super) peers: Peers,
     pub(super) attached: Arc<AtomicU64>,
 }
 
@@ -105,8 +104,6 @@ struct Sessions {
     notify: NotifyHandle,
     large: Interest,
     crowds: Crowds,
-    /// The cluster's feature level.
-    level: Level,
     interest: InterestHandle,
     traces: Traces,
 }
@@ -114,7 +111,7 @@ struct Sessions {
 /// Runs until `stop`.
 pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Result<()> {
     let SessionsParts { mut inputs, mut control, mut updates, mut ephemeral, .. } = parts;
-    let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, peers, .. } = parts;
+    let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, .. } = parts;
     let mut sessions = Sessions {
         inbox_writers,
         slots: HashMap::new(),
@@ -125,7 +122,6 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
         notify,
         large: Interest::default(),
         crowds: Crowds::default(),
-        level: Level::ZERO,
         interest,
         traces,
     };
@@ -146,7 +142,6 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
             // Polled last, so that ephemeral notices never delay messages.
             Some(notice) = ephemeral.recv() => sessions.on_ephemeral(notice, &mut ephemeral_pushes),
         }
-        sessions.level = peers.level();
         for update in pending.drain(..) {
             sessions.on_update(update, &mut pushes);
         }

@@ -19,7 +19,6 @@ fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
         notify: NotifyHandle::off(),
         large: Interest::default(),
         crowds: Crowds::default(),
-        level: Level::ZERO,
         interest: InterestHandle::disconnected(),
         traces: Traces::default(),
     };

@@ -22,7 +22,6 @@ fn map() -> ShardMap {
     let joined = JoinedNode { secret: SecretHash::of(&MEMBER_SECRET.0), token: Some(JoinTokenId::new(1)) };
     let join = TopologyChange::JoinNode { address: "four:1".into(), home_store: None, weight: Weight::ONE, joined };
     let changes = tokens.chain([join, TopologyChange::RevokeToken { id: JoinTokenId::new(5) }]).map(Change::from);
-    let changes = [Change::RaiseLevel { to: TOPOLOGY }].into_iter().chain(changes);
     changes.fold(apply(None, &genesis(7)).unwrap(), |map, change| apply(Some(&map), &change).unwrap())
 }
 

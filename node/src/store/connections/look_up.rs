@@ -1,7 +1,7 @@
 //! Look-ups of many keys at once, in one pipeline.
 //!
 //! A statement names one slot, so that Postgres prunes the other partitions when it plans. A statement over several slots would
-//! plan and lock all partitions. Where its tables have none, [`Layout::across_slots`] makes it serve all slots at once.
+//! plan and lock all partitions. Where its tables have none, [`across_slots`] makes it serve all slots at once.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use futures_util::future::try_join_all;
 use tertulia_shard_map::Slot;
 use tokio_postgres::{Row, types::ToSql};
 
-use crate::store::{Layout, Store, StoreError, slot_column};
+use crate::store::{Store, StoreError, connections::planned::planned, slot_column};
 
 pub(in crate::store) type Column = Box<dyn ToSql + Sync + Send>;
 
@@ -67,7 +67,7 @@ impl Store {
         slot: impl Fn(&K) -> Slot,
         columns: impl Fn(&[&K]) -> Vec<Column>,
     ) -> Result<Vec<(usize, Row)>, StoreError> {
-        let across_slots = self.layout().across_slots(sql);
+        let across_slots = across_slots(sql);
         let parts = match across_slots {
             Some(_) => vec![(0..keys.len()).collect()],
             None => Vec::from_iter(indexes_by_slot(keys, &slot).into_values()),
@@ -79,7 +79,7 @@ impl Store {
             async move {
                 let (statement, first): (_, &(dyn ToSql + Sync)) = match across_slots {
                     Some(sql) => (client.prepare_cached(sql).await?, &slots),
-                    None => (self.layout().planned(client, sql, slots[0]).await?, &slots[0]),
+                    None => (planned(client, sql, slots[0]).await?, &slots[0]),
                 };
                 let mut params = vec![first];
                 params.extend(columns.iter().map(|column| &**column as &(dyn ToSql + Sync)));
@@ -96,18 +96,16 @@ impl Store {
     }
 }
 
-impl Layout {
-    /// Rewrites a single-slot look-up to take one slot per key, if the layout allows it.
-    ///
-    /// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys can be rewritten. Its subquery
-    /// must end with `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all
-    /// of it for each key.
-    pub fn across_slots(self, sql: &str) -> Option<String> {
-        const KEYS_END: &str = "ord) CROSS JOIN LATERAL";
-        (self == Self::Shared && sql.contains(KEYS_END) && !sql.contains(" event ")).then(|| {
-            sql.replacen("unnest($2", "unnest($1::int[], $2", 1)
-                .replacen("AS want (", "AS want (slot, ", 1)
-                .replace("slot = $1", "slot = want.slot")
-        })
-    }
+/// Rewrites a single-slot look-up to take one slot per key, unless it reads the log.
+///
+/// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys can be rewritten. Its subquery
+/// must end with `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all
+/// of it for each key.
+pub fn across_slots(sql: &str) -> Option<String> {
+    const KEYS_END: &str = "ord) CROSS JOIN LATERAL";
+    (sql.contains(KEYS_END) && !sql.contains(" event ")).then(|| {
+        sql.replacen("unnest($2", "unnest($1::int[], $2", 1)
+            .replacen("AS want (", "AS want (slot, ", 1)
+            .replace("slot = $1", "slot = want.slot")
+    })
 }

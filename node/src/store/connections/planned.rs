@@ -1,15 +1,13 @@
 //! Caches the query plans of single-slot statements.
 //!
 //! Planning such a statement takes several times as long as running it. With the slot as a parameter, Postgres must
-//! replan every time or lock all slots' partitions. So a statement that reads a partitioned table has the slot number in
+//! replan every time or lock all slots' partitions. So a statement that reads the log has the slot number in
 //! its text, and a plan for each slot. Any other has one plan for all slots.
 
 use std::borrow::Cow;
 
 use deadpool_postgres::Object;
 use tokio_postgres::{Error, Statement, types::Type};
-
-use crate::store::Layout;
 
 /// The most plans per connection, at about 60 KB each in Postgres. Apps cause five or six statements on the log, so this
 /// is enough for a node that serves 256 slots.
@@ -27,35 +25,28 @@ pub const PLANNING: [(&str, &str); 5] = [
     ("enable_mergejoin", "off"),
 ];
 
-impl Layout {
-    /// Prepares and caches the statement for this slot. The slot must still be passed as `$1`.
-    pub(in crate::store) async fn planned(self, client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
-        let (sql, cache) = (self.of_slot(sql, slot), &client.statement_cache);
-        let statement = client.prepare_typed_cached(&sql, &[Type::INT4]).await?;
-        if cache.size() > KEPT_MAX {
-            cache.remove(&sql, &[Type::INT4]);
-            if rand::random_ratio(1, MISSES_UNTIL_CLEARED) {
-                cache.clear();
-            }
+/// Prepares and caches the statement for this slot. The slot must still be passed as `$1`.
+pub(in crate::store) async fn planned(client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
+    let (sql, cache) = (of_slot(sql, slot), &client.statement_cache);
+    let statement = client.prepare_typed_cached(&sql, &[Type::INT4]).await?;
+    if cache.size() > KEPT_MAX {
+        cache.remove(&sql, &[Type::INT4]);
+        if rand::random_ratio(1, MISSES_UNTIL_CLEARED) {
+            cache.clear();
         }
-        Ok(statement)
     }
+    Ok(statement)
+}
 
-    /// Prepares a rarely used statement without caching its plan.
-    pub(in crate::store) async fn planned_for_once(
-        self,
-        client: &Object,
-        sql: &str,
-        slot: i32,
-    ) -> Result<Statement, Error> {
-        client.prepare_typed(&self.of_slot(sql, slot), &[Type::INT4]).await
-    }
+/// Prepares a rarely used statement without caching its plan.
+pub(in crate::store) async fn planned_for_once(client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
+    client.prepare_typed(&of_slot(sql, slot), &[Type::INT4]).await
+}
 
-    /// The statement, with the slot written out if it reads a partitioned table.
-    pub fn of_slot(self, sql: &str, slot: i32) -> Cow<'_, str> {
-        if self == Self::Shared && !sql.contains(" event ") {
-            return sql.into();
-        }
-        sql.replace("slot = $1", &format!("slot = {slot}")).into()
+/// The statement, with the slot written out if it reads the log.
+pub fn of_slot(sql: &str, slot: i32) -> Cow<'_, str> {
+    if !sql.contains(" event ") {
+        return sql.into();
     }
+    sql.replace("slot = $1", &format!("slot = {slot}")).into()
 }

@@ -24,9 +24,7 @@ use crate::store::{
 
 /// Reads one slot, by primary keys.
 const BANNED: &str = "SELECT want.ord, found.is_locked FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (id, user_id, ord) \
-     CROSS JOIN LATERAL (SELECT b.is_locked FROM ban b WHERE b.slot = $1 AND b.conversation_id = want.id AND b.user_id = want.user_id \
-         UNION ALL SELECT coalesce(want.user_id = ANY (c.locked_bans), false) FROM conversation c \
-         WHERE c.slot = $1 AND c.id = want.id AND want.user_id = ANY (c.banned) LIMIT 1) found";
+     CROSS JOIN LATERAL (SELECT b.is_locked FROM ban b WHERE b.slot = $1 AND b.conversation_id = want.id AND b.user_id = want.user_id LIMIT 1) found";
 
 /// All banned users of a group, or those among `$6`. Uses primary keys.
 const USERS: &str = concat!(
@@ -34,9 +32,7 @@ const USERS: &str = concat!(
     owner!(),
     ", ARRAY(SELECT b.user_id FROM ban b WHERE $6::uuid[] IS NULL AND b.slot = $1 AND b.conversation_id = $5 \
              UNION ALL SELECT b.user_id FROM unnest($6) AS want (id), \
-                 LATERAL (SELECT * FROM ban x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id = want.id LIMIT 1) b \
-             UNION ALL SELECT id FROM (SELECT c.banned FROM conversation c WHERE c.slot = $1 AND c.id = $5 LIMIT 1) c, unnest(c.banned) AS id \
-                 WHERE (id = ANY ($6)) IS NOT false)"
+                 LATERAL (SELECT * FROM ban x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id = want.id LIMIT 1) b)"
 );
 
 /// Uses primary keys. The app counts as an owner of every group that is not deleted.
@@ -46,11 +42,8 @@ const PAGE: &str = sql!(concat!(
     ", CASE WHEN c.kind = @direct THEN NULL WHEN $7 = @as_app AND c.deleted_seq = 0 THEN 2::smallint ELSE m.role END, page.* \
      FROM (VALUES (1)) one LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 \
      LEFT JOIN @readers m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 \
-     LEFT JOIN LATERAL ((SELECT b.user_id, b.by_id, b.at_ms, b.is_locked FROM ban b \
-                         WHERE b.slot = $1 AND b.conversation_id = $5 AND b.user_id > $8 ORDER BY b.user_id LIMIT $9) \
-         UNION ALL SELECT b.*, coalesce(b.user_id = ANY (c.locked_bans), false) \
-                   FROM unnest(c.banned, c.banned_by, c.banned_at_ms) AS b (user_id, by_id, at_ms) WHERE b.user_id > $8 \
-         ORDER BY 1 LIMIT $9) page ON true ORDER BY page.user_id"
+     LEFT JOIN LATERAL (SELECT b.user_id, b.by_id, b.at_ms, b.is_locked FROM ban b \
+                         WHERE b.slot = $1 AND b.conversation_id = $5 AND b.user_id > $8 ORDER BY b.user_id LIMIT $9) page ON true ORDER BY page.user_id"
 ));
 
 impl Store {

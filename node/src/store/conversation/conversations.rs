@@ -16,7 +16,7 @@ use crate::store::{
 
 /// Uses the primary key.
 const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
-            c.settings, c.deleted_seq, c.ban_count + coalesce(cardinality(c.banned), 0) AS ban_count \
+            c.settings, c.deleted_seq, c.ban_count \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id LIMIT 1) c";
 /// The newest events of each conversation, newest first. Uses the partition's index on (conversation_id, seq).

@@ -12,6 +12,7 @@ use tokio_postgres::Row;
 use crate::store::{
     Store, StoreError, StoredMember, column,
     connections::look_up::column_of,
+    connections::planned::planned,
     conversation::conversations::{event_kind, member, role},
     conversation::responses::{StoredReactions, counted, reaction_columns},
     conversation_column, counter, event_column,
@@ -244,7 +245,7 @@ impl Store {
     ) -> Result<Vec<MemberSeniority>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = self.layout().planned(&client, SENIORITY, slot).await?;
+        let statement = planned(&client, SENIORITY, slot).await?;
         let rows = client.query(&statement, &[&slot, &conversation_column(conversation), &SENIORITY_MAX]).await?;
         let senior = |row: &Row| {
             let joined_seq = Seq::new(counter(row.try_get(2)?));
@@ -256,7 +257,7 @@ impl Store {
     /// When each recent sender of a conversation last wrote.
     pub async fn load_last_messages(&self, slot: Slot, id: ConversationId) -> Result<HashMap<UserId, i64>, StoreError> {
         let (client, slot) = (self.loader().await?, slot_column(slot));
-        let statement = self.layout().planned(&client, LAST_MESSAGES, slot).await?;
+        let statement = planned(&client, LAST_MESSAGES, slot).await?;
         let rows = client.query(&statement, &[&slot, &conversation_column(id), &LAST_MESSAGES_EVENTS_MAX]).await?;
         rows.iter().map(|row| Ok((user_from(row.try_get(0)?), row.try_get(1)?))).collect()
     }
@@ -278,9 +279,8 @@ impl Store {
         conversation: ConversationId,
     ) -> Result<Vec<UserId>, StoreError> {
         let (client, slot) = (self.loader().await?, slot_column(slot));
-        let rows = client
-            .query(&self.layout().planned(&client, sql, slot).await?, &[&slot, &conversation_column(conversation)])
-            .await?;
+        let rows =
+            client.query(&planned(&client, sql, slot).await?, &[&slot, &conversation_column(conversation)]).await?;
         rows.iter().map(|row| Ok(user_from(row.try_get(0)?))).collect()
     }
 }

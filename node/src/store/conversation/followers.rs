@@ -12,6 +12,7 @@ use crate::store::{
     ConversationKey, Store, StoreError, StoredMember,
     connections::look_up::column_of,
     connections::meter::Query,
+    connections::planned::planned,
     conversation::conversations::member,
     conversation::history::{owned, owner},
     conversation::overview::head,
@@ -94,7 +95,7 @@ impl Store {
         }
         let (rooms, users): (Vec<_>, Vec<_>) =
             of.iter().map(|&(room, user)| (conversation_column(room), user_column(user))).unzip();
-        let statement = self.layout().planned(client, FOLLOWINGS, slot).await?;
+        let statement = planned(client, FOLLOWINGS, slot).await?;
         for row in client.query(&statement, &[&slot, &rooms, &users]).await? {
             let key = (conversation_from(row.try_get(0)?), user_from(row.try_get(1)?));
             found.insert(key, Following { has_ended: row.try_get(2)?, head: head(&row, 3)? });

@@ -48,7 +48,7 @@ pub(in crate::store) fn record(row: &Row, first: usize) -> Result<EventRecord, S
     let timer = row.try_get::<_, Option<i32>>(first + 13)?.map(timer_from);
     let (on_behalf, silent): (bool, bool) = (row.try_get(first + 14)?, row.try_get(first + 15)?);
     let keeps_unread: bool = row.try_get(first + 16)?;
-    // The column is also set with `keeps_unread`, for earlier releases of `tertuliactl` (ADR 40).
+    // Stored rows have this column set with `keeps_unread` too (ADR 40).
     let on_behalf = on_behalf && !keeps_unread;
     let is_flagged = on_behalf || silent || keeps_unread;
     let changed = edited_at_ms.is_some() || deleted_at_ms.is_some() || timer.is_some() || is_flagged;

@@ -3,7 +3,9 @@
 use tertulia_connect::sql;
 use tertulia_shard_map::{ConversationId, EventId, Seq, Slot, UserId};
 
-use crate::store::{Store, StoreError, column, conversation_column, event_column, slot_column, user_from};
+use crate::store::{
+    Store, StoreError, column, connections::planned::planned, conversation_column, event_column, slot_column, user_from,
+};
 
 /// The most events after a question that are read.
 const SEQUEL_EVENTS_MAX: i64 = 500;
@@ -48,7 +50,7 @@ impl Store {
     /// `None` if the question's row is gone.
     pub async fn load_sequel(&self, key: SequelKey) -> Result<Option<Sequel>, StoreError> {
         let (client, slot) = (self.loader().await?, slot_column(key.slot));
-        let statement = self.layout().planned(&client, SEQUEL, slot).await?;
+        let statement = planned(&client, SEQUEL, slot).await?;
         let (conversation, question) = (conversation_column(key.conversation), event_column(key.question));
         let answer_seq = column(key.answer_seq.get());
         let row = client

@@ -47,13 +47,12 @@ macro_rules! conversations {
                       ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
                  CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
                       WHEN c.direct_hi = m.user_id THEN c.direct_lo END, \
-                 coalesce(c.banned_at_ms[array_position(c.banned, $5)], \
-                          (SELECT b.at_ms FROM ban b WHERE b.slot = $1 AND b.conversation_id = c.id AND b.user_id = $5)), \
+                 (SELECT b.at_ms FROM ban b WHERE b.slot = $1 AND b.conversation_id = c.id AND b.user_id = $5), \
                  (belongs_to(c.settings) = $5) IS true, \
                  (c.floor_seq > 0 AND (EXISTS (SELECT 1 FROM @readers_ever r WHERE r.slot = $1 AND r.conversation_id = c.id AND r.user_id = $5 OFFSET 0) \
                      OR EXISTS (SELECT 1 FROM involvement i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = c.id OFFSET 0))) IS true \
              FROM (VALUES (1)) one \
-             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.banned, c.banned_at_ms, c.settings, c.floor_seq FROM ",
+             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.settings, c.floor_seq FROM ",
             $candidates,
             " LIMIT $7) c ON true \
              LEFT JOIN @readers_ever m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \

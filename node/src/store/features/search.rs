@@ -9,7 +9,7 @@ use tertulia_runtime::config::SearchConfig;
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, UserId};
 use tertulia_wire::{
     EventRecord, client::ProfileFields, client::SearchRank, cluster::ProfileRecord, limits::SEARCH_CONVERSATIONS_MAX,
-    words::Folding,
+    words::FOLDING,
 };
 use tokio::{
     task::spawn_blocking,
@@ -117,12 +117,7 @@ impl Store {
     }
 
     /// Looks up the conversations to search, omitting those of which the user is not a member.
-    pub async fn searchable(
-        &self,
-        user: UserId,
-        conversations: &[Located],
-        folding: Folding,
-    ) -> Result<Vec<Searchable>, StoreError> {
+    pub async fn searchable(&self, user: UserId, conversations: &[Located]) -> Result<Vec<Searchable>, StoreError> {
         let (slots, ids) = columns(conversations.iter().copied());
         let read = |row: &Row| {
             let conversation =
@@ -130,7 +125,7 @@ impl Store {
             let first_seq = row.try_get::<_, Option<i64>>(2)?.map(|seq| Seq::new(counter(seq)));
             Ok(Searchable { conversation, first_seq, is_indexed: row.try_get(3)? })
         };
-        let rows = self.search_rows(Some(user), SCOPE, &[&user_column(user), &slots, &ids, &(folding as i32)]).await?;
+        let rows = self.search_rows(Some(user), SCOPE, &[&user_column(user), &slots, &ids, &FOLDING]).await?;
         rows.iter().map(read).collect()
     }
 
@@ -140,19 +135,17 @@ impl Store {
         &self,
         user: UserId,
         behind: &mut Vec<Searchable>,
-        folding: Folding,
-        text: fn(Folding, ConversationId, &[u8]) -> IndexedText,
+        text: fn(ConversationId, &[u8]) -> IndexedText,
     ) -> Result<(), StoreError> {
         let (slots, ids) = columns(behind.iter().map(|it| it.conversation));
         let firsts = first_seqs(behind);
         let step = |mut client: Object| async move {
             let transaction = client.transaction().await?;
             let bytes = self.search_step.bytes();
-            let rows = transaction.query(UNINDEXED, &[&slots, &ids, &firsts, &bytes, &(folding as i32)]).await?;
+            let rows = transaction.query(UNINDEXED, &[&slots, &ids, &firsts, &bytes, &FOLDING]).await?;
             let began = Instant::now();
-            let (all, done) = spawn_blocking(move || entries(&rows, |id, body| text(folding, id, body)))
-                .await
-                .map_err(|_| StoreError::Unavailable(None))??;
+            let (all, done) =
+                spawn_blocking(move || entries(&rows, text)).await.map_err(|_| StoreError::Unavailable(None))??;
             self.search_step.adjust(bytes, began.elapsed());
             transaction.execute(INDEX, &[&all.0, &all.1, &all.2, &all.3, &all.4]).await?;
             transaction.commit().await?;
@@ -187,29 +180,27 @@ impl Store {
     pub async fn index_names(
         &self,
         user: Option<UserId>,
-        folding: Folding,
-        endings: fn(Folding, &str) -> Vec<String>,
+        endings: fn(&str) -> Vec<String>,
     ) -> Result<bool, StoreError> {
         let step = |mut client: Object| async move {
-            let version = folding as i32;
-            if client.query_one(NAMES_ARE_INDEXED, &[&version]).await?.try_get(0)? {
+            if client.query_one(NAMES_ARE_INDEXED, &[&FOLDING]).await?.try_get(0)? {
                 return Ok(true);
             }
             let transaction = client.transaction().await?;
             let mut all: (Vec<i32>, Vec<Uuid>, Vec<String>) = Default::default();
-            let names = transaction.query(UNINDEXED_NAMES, &[&STEP_NAMES, &version]).await?;
+            let names = transaction.query(UNINDEXED_NAMES, &[&STEP_NAMES, &FOLDING]).await?;
             let key = |row: &Row| Ok::<_, StoreError>((row.try_get::<_, i32>(0)?, row.try_get::<_, Uuid>(1)?));
             let (slots, users): (Vec<_>, Vec<_>) = names.iter().map(key).collect::<Result<_, _>>()?;
             for (row, fields) in names.iter().zip(transaction.query(FIELDS, &[&slots, &users]).await?) {
                 let ((slot, user), team) = (key(row)?, open::<ProfileFields>(&fields, 0)?.value().team);
-                for ending in endings(folding, row.try_get(2)?) {
+                for ending in endings(row.try_get(2)?) {
                     all.extend((!team.is_empty()).then(|| (slot, user, in_team(&team, &ending))));
                     all.extend([(slot, user, ending)]);
                 }
             }
             transaction.execute(INDEX_NAMES, &[&all.0, &all.1, &all.2]).await?;
             transaction.commit().await?;
-            Ok(client.query_one(NAMES_ARE_INDEXED, &[&version]).await?.try_get(0)?)
+            Ok(client.query_one(NAMES_ARE_INDEXED, &[&FOLDING]).await?.try_get(0)?)
         };
         self.in_search_turn(user, "index", step).await
     }

@@ -6,7 +6,7 @@ use tokio_postgres::types::ToSql;
 
 use super::{LaneConnection, collect, fence_columns};
 use crate::store::{
-    BlockKey, Layout, NameFrom, StoreError, StoredBlock, StoredInboxRow, StoredProfile, column, conversation_column,
+    BlockKey, NameFrom, StoreError, StoredBlock, StoredInboxRow, StoredProfile, column, conversation_column,
     event_column, slot_column, user_column,
 };
 
@@ -51,8 +51,7 @@ impl LaneConnection {
         let is_narrow = batch.rows_only_advance
             && batch.rows.len() >= ADVANCED_ROWS_MIN
             && batch.blocks.is_empty()
-            && batch.profiles.is_empty()
-            && self.store.layout() == Layout::Shared;
+            && batch.profiles.is_empty();
         // If the store has lost rows, fewer are updated. The full write below then recreates them.
         if is_narrow && self.advance_rows(batch).await? == batch.rows.len() as u64 {
             return Ok(());

@@ -66,8 +66,8 @@ pub enum KeyLimit {
 
 /// A request for devices' one-time keys, to start encrypted sessions with them.
 struct Claim<'a> {
-    /// The requesting user. `None` from routers at level 0, which do not send it.
-    claimer: Option<UserId>,
+    /// The requesting user.
+    claimer: UserId,
     devices: &'a [DeviceAddress],
     /// The devices that hand out their fallback key instead of a one-time key.
     spared: &'a [DeviceAddress],
@@ -107,12 +107,8 @@ impl LaneConnection {
             Some((_, KeysWrite::RemoveDevice(_))) => {
                 self.remove_devices(slots, &each!(KeysWrite::RemoveDevice(it) => *it)).await
             }
-            Some((_, KeysWrite::Claim { .. })) => {
-                let claims = each!(KeysWrite::Claim { devices, .. } => Claim { claimer: None, devices, spared: &[] });
-                self.claim(slots, &claims).await
-            }
             Some((_, KeysWrite::ClaimFor { .. })) => {
-                let claims = each!(KeysWrite::ClaimFor { claimer, devices, spared, .. } => Claim { claimer: Some(*claimer), devices, spared });
+                let claims = each!(KeysWrite::ClaimFor { claimer, devices, spared, .. } => Claim { claimer: *claimer, devices, spared });
                 self.claim(slots, &claims).await
             }
             Some((_, KeysWrite::Send { .. })) => {
@@ -217,7 +213,7 @@ impl LaneConnection {
             &collect(&devices, |it| slot_column(it.0)),
             &collect(&devices, |it| user_column(it.1.user)),
             &collect(&devices, |it| key_device_column(it.1.device)),
-            &collect(&devices, |it| it.2.claimer.map(user_column)),
+            &collect(&devices, |it| user_column(it.2.claimer)),
             &collect(&devices, |it| it.2.spared.contains(&it.1)),
             &remembered,
         ];

@@ -3,7 +3,7 @@
 use tertulia_shard_map::{ClusterId, MoveId, Slot};
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{MoveEnd, cluster_prefix, columns};
+use super::{MoveEnd, cluster_prefix};
 use crate::store::{Store, StoreError, slot_column, slot_from_column};
 
 const SUBSCRIPTIONS: &str = "SELECT s.subname::text FROM pg_subscription s \
@@ -24,9 +24,6 @@ const HALF_DETACHED: &str = "SELECT p.relname::text, c.relname::text FROM pg_inh
      WHERE i.inhdetachpending AND pg_table_is_visible(p.oid)";
 const ATTACHED: &str = "SELECT p.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent WHERE i.inhrelid = to_regclass($1)";
-/// The slots' partitions. The log's come first, because `tertuliactl` locks those while it reads a slot.
-const LEAVES: &str = "SELECT leaf FROM slot_leaves($1) AS leaf WHERE to_regclass(leaf) IS NOT NULL \
-     ORDER BY NOT starts_with(leaf, 'event_')";
 const FORGET_CHANGES: &str = "DELETE FROM changed_unit WHERE ctid = ANY (ARRAY( \
      SELECT c.ctid FROM slot_fence f JOIN changed_unit c USING (slot) WHERE f.publications = '{}' LIMIT 50000))";
 const IS_GIVEN_UP: &str = "SELECT 1 FROM slot_move WHERE slot = $1 AND move_id = $2 AND NOT filling";
@@ -122,9 +119,9 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// Drops the partitions of a slot that was given up. They are first detached concurrently, because dropping an
+    /// Drops the partition of a slot that was given up. It is first detached concurrently, because dropping an
     /// attached partition locks the parent and blocks all other slots.
-    pub async fn drop_partitions(&self, slot: Slot) -> Result<(), StoreError> {
+    pub async fn drop_partition(&self, slot: Slot) -> Result<(), StoreError> {
         self.store.lock_schema(&self.client).await?;
         let dropped = self.drop_locked(slot).await;
         self.store.unlock_schema(&self.client).await?;
@@ -148,16 +145,12 @@ impl MoveEnd {
             let (parent, leaf): (String, String) = (row.try_get(0)?, row.try_get(1)?);
             self.client.batch_execute(&format!("ALTER TABLE {parent} DETACH PARTITION {leaf} FINALIZE")).await?;
         }
-        for row in self.client.query(LEAVES, &[&columns(&[slot])]).await? {
-            let leaf: String = row.try_get(0)?;
-            if let Some(row) = self.client.query_opt(ATTACHED, &[&leaf]).await? {
-                let parent: String = row.try_get(0)?;
-                self.client
-                    .batch_execute(&format!("ALTER TABLE {parent} DETACH PARTITION {leaf} CONCURRENTLY"))
-                    .await?;
-            }
-            self.client.batch_execute(&format!("DROP TABLE {leaf}")).await?;
+        let leaf = format!("event_s{slot}");
+        if let Some(row) = self.client.query_opt(ATTACHED, &[&leaf]).await? {
+            let parent: String = row.try_get(0)?;
+            self.client.batch_execute(&format!("ALTER TABLE {parent} DETACH PARTITION {leaf} CONCURRENTLY")).await?;
         }
+        self.client.batch_execute(&format!("DROP TABLE IF EXISTS {leaf}")).await?;
         Ok(())
     }
 }

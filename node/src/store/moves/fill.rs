@@ -23,9 +23,8 @@ const CATCHING_UP: &str = "SELECT format('pg_%s_sync_%s_%s', r.srsubid, r.srreli
 const THERE: &str = "SELECT slot_name::text FROM pg_replication_slots WHERE slot_name = ANY ($1)";
 const IS_SUBSCRIBED: &str = "SELECT EXISTS (SELECT 1 FROM pg_subscription s JOIN pg_database d \
      ON d.oid = s.subdbid AND d.datname = current_database() WHERE s.subname = $1 AND s.subenabled)";
-/// Whether the publication and its replication slot are usable. One made by release 0.2.0 is not, because it publishes
-/// single partitions.
-const IS_PUBLISHED: &str = "SELECT EXISTS (SELECT 1 FROM pg_publication WHERE pubname = $1 AND pubviaroot) \
+/// Whether the publication and its replication slot are usable.
+const IS_PUBLISHED: &str = "SELECT EXISTS (SELECT 1 FROM pg_publication WHERE pubname = $1) \
      AND EXISTS (SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost')";
 const RECEIVED: &str = "SELECT pg_wal_lsn_diff(t.received_lsn, '0/0')::bigint FROM pg_stat_subscription t \
      WHERE t.subname = $1 AND t.relid IS NULL AND t.received_lsn IS NOT NULL";

@@ -29,7 +29,7 @@ const SETTINGS: &str = "SET statement_timeout = '10min'; SET synchronous_commit 
 /// A dedicated connection to the source or target of one move.
 pub struct MoveEnd {
     store: Store,
-    client: Client,
+    pub(super) client: Client,
     id: MoveId,
     slots: Vec<Slot>,
     /// What the names of all objects of this move begin with.
@@ -38,6 +38,7 @@ pub struct MoveEnd {
 
 impl Store {
     pub async fn move_end(&self, cluster: ClusterId, id: MoveId, slots: Vec<Slot>) -> Result<MoveEnd, StoreError> {
+        self.migrate_once().await?;
         let client = self.connect("move").await?;
         client.batch_execute(SETTINGS).await?;
         let prefix = format!("{}{id}_", cluster_prefix(cluster));

@@ -31,9 +31,9 @@ const TAKE_OVER: &str = "WITH stamped AS (UPDATE store_identity SET cluster_id =
          ended AS (DELETE FROM lane), marks AS (DELETE FROM slot_move), markers AS (DELETE FROM move_marker) \
      UPDATE slot_fence SET epoch = epoch + (SELECT (cluster_id <> $1)::int FROM store_identity) \
      WHERE node <> 0 RETURNING slot, epoch";
-/// Slots that have all their partitions but no owner: left behind by a move, or copied here and not yet taken.
+/// Slots that have their partition but no owner: left behind by a move, or copied here and not yet taken.
 const UNOWNED: &str = "SELECT f.slot, f.epoch FROM slot_fence f WHERE f.node = 0 \
-     AND NOT EXISTS (SELECT 1 FROM slot_leaves(ARRAY[f.slot]) AS leaf WHERE to_regclass(leaf) IS NULL)";
+     AND to_regclass('event_s' || f.slot) IS NOT NULL";
 const DISOWN: &str = "UPDATE slot_fence SET node = 0, incarnation = 0, sealed = false WHERE slot = ANY ($1)";
 const IS_UNUSED: &str = "SELECT NOT EXISTS (SELECT 1 FROM lane)";
 
@@ -80,20 +80,15 @@ impl Store {
 
     /// Stores the level and topology for [`former`](Self::former), unless newer ones are stored. Returns false if the
     /// store does not belong to this cluster yet.
-    pub async fn record(
-        &self,
-        cluster: ClusterId,
-        level: Level,
-        topology: Option<&TopologyCopy>,
-    ) -> Result<bool, StoreError> {
+    pub async fn record(&self, cluster: ClusterId, level: Level, topology: &TopologyCopy) -> Result<bool, StoreError> {
         let client = self.connect("level").await?;
         let (cluster, level) = (Uuid::from_bytes(cluster.to_bytes()), column(level.get()));
         let recording = async {
             let is_made: bool = client.query_one(IS_MADE, &[]).await?.try_get(0)?;
             let is_ours = is_made && client.query_opt(RECORD_LEVEL, &[&cluster, &level]).await?.is_some();
-            if let Some(copy) = topology.filter(|_| is_ours) {
-                let json = serde_json::to_string(copy).expect("it holds only numbers and text");
-                client.execute(RECORD_TOPOLOGY, &[&cluster, &json, &column(copy.version.get())]).await?;
+            if is_ours {
+                let json = serde_json::to_string(topology).expect("it holds only numbers and text");
+                client.execute(RECORD_TOPOLOGY, &[&cluster, &json, &column(topology.version.get())]).await?;
             }
             Ok(is_ours)
         };

@@ -1,4 +1,4 @@
-//! Brings a slot from before level 19 up to date: see `migrations/functions/backfill.sql`.
+//! Counts the responses of messages that were stored without counts: see `migrations/functions/backfill.sql`.
 
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot};
 use tokio_postgres::Client;
@@ -15,11 +15,11 @@ const INDEX: &str = "SELECT index_of_targets($1), \
 const ITEMS: &str = "SELECT conversation, seq FROM backfill_items($1)";
 const STEP: &str = "SELECT backfill($1,$2,$3,$4,$5,$6, $7,$8)";
 
-/// A message to count, or else a conversation whose bans are to be moved.
+/// A message to count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BackfillItem {
     conversation: ConversationId,
-    message: Option<Seq>,
+    message: Seq,
 }
 
 impl Store {
@@ -37,7 +37,7 @@ impl Store {
         replace_index(&client, slot).await?;
         let mut items = Vec::new();
         for row in client.query(ITEMS, &[&slot]).await? {
-            let message = row.try_get::<_, Option<i64>>(1)?.map(|seq| Seq::new(counter(seq)));
+            let message = Seq::new(counter(row.try_get(1)?));
             items.push(BackfillItem { conversation: conversation_from(row.try_get(0)?), message });
         }
         Ok(items)
@@ -57,7 +57,7 @@ impl LaneConnection {
     /// Backfills one item. With `None`, marks the slot's backfill as finished.
     pub async fn backfill(&mut self, owned: (Slot, Epoch), item: Option<BackfillItem>) -> Result<(), StoreError> {
         let conversation = item.map(|it| conversation_column(it.conversation));
-        let message = item.and_then(|it| it.message).map(|seq| column(seq.get()));
+        let message = item.map(|it| column(it.message.get()));
         self.ask_for_slot(STEP, owned, &[&conversation, &message]).await.map(drop)
     }
 }

@@ -4,10 +4,9 @@ use deadpool_postgres::Object;
 use tertulia_shard_map::{Epoch, Slot};
 use tokio_postgres::{Error, Row, types::ToSql};
 
-use crate::store::{Layout, Store, column, slot_column};
+use crate::store::{Store, column, connections::planned::planned, slot_column};
 
 pub(in crate::store) struct Claim {
-    layout: Layout,
     slot: i32,
     epoch: i64,
     node: i64,
@@ -16,29 +15,28 @@ pub(in crate::store) struct Claim {
 
 /// The parameters of a statement whose `$1` is a slot.
 pub(in crate::store) struct Params<'a> {
-    pub layout: Layout,
     pub slot: i32,
     pub all: Vec<&'a (dyn ToSql + Sync)>,
 }
 
 impl Params<'_> {
     pub async fn ask(&self, client: &Object, sql: &str) -> Result<Vec<Row>, Error> {
-        client.query(&self.layout.planned(client, sql, self.slot).await?, &self.all).await
+        client.query(&planned(client, sql, self.slot).await?, &self.all).await
     }
 }
 
 impl Claim {
     pub fn and<'a>(&'a self, rest: &[&'a (dyn ToSql + Sync)]) -> Params<'a> {
-        let Self { layout, slot, epoch, node, incarnation } = self;
+        let Self { slot, epoch, node, incarnation } = self;
         let mut all: Vec<&(dyn ToSql + Sync)> = vec![slot, epoch, node, incarnation];
         all.extend_from_slice(rest);
-        Params { layout: *layout, slot: *slot, all }
+        Params { slot: *slot, all }
     }
 }
 
 impl Store {
     pub(in crate::store) fn claim(&self, slot: Slot, epoch: Epoch) -> Claim {
         let (node, incarnation) = self.writer_columns();
-        Claim { layout: self.layout(), slot: slot_column(slot), epoch: column(epoch.get()), node, incarnation }
+        Claim { slot: slot_column(slot), epoch: column(epoch.get()), node, incarnation }
     }
 }

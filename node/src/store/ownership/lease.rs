@@ -9,10 +9,7 @@ use tokio_postgres::{
 };
 use uuid::Uuid;
 
-use crate::store::{
-    REPLY_TIMEOUT, Store, StoreError, column, counter, ownership::fence::END_BACKENDS, ownership::schema,
-    writer_pattern,
-};
+use crate::store::{REPLY_TIMEOUT, Store, StoreError, column, counter, ownership::fence::END_BACKENDS, writer_pattern};
 
 /// A frozen holder loses its session, and with it its lock.
 const END_IF_IDLE: &str = "SET idle_session_timeout = '10s'";
@@ -79,14 +76,6 @@ impl Store {
         let session = LeaseSession(self.connect("lease").await?);
         session.ask(END_IF_IDLE, &[]).await?;
         Ok(session)
-    }
-
-    /// Brings the schema up to date, whichever cluster the store belongs to.
-    pub async fn migrate(&self) -> Result<(), StoreError> {
-        let mut client = self.connect("schema").await?;
-        client.batch_execute(schema::SET_LONG_TIMEOUT).await?;
-        self.lock_schema(&client).await?;
-        schema::migrate(&mut client).await
     }
 }
 

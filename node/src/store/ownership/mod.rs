@@ -4,6 +4,7 @@ pub(super) mod adopt;
 pub(super) mod backfill;
 pub(super) mod claim;
 pub(super) mod fence;
+pub(super) mod layout;
 pub(super) mod lease;
 pub(super) mod partitions;
 pub(super) mod schema;

@@ -19,10 +19,10 @@ const GROUPS_AT_ONCE: usize = 4;
 /// The first key of the advisory lock on a partition group ("slot" in ASCII). The second is the group's number.
 const GROUP_LOCK: i32 = 0x736c_6f74;
 
-/// A slot that an earlier version created may lack some partitions. By primary key of slot_fence.
+/// By primary key of slot_fence.
 const MISSING_SLOTS: &str = "SELECT want.slot FROM unnest($1::int[]) AS want (slot) \
      WHERE NOT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = want.slot) \
-        OR EXISTS (SELECT 1 FROM slot_leaves(ARRAY[want.slot]) AS leaf WHERE to_regclass(leaf) IS NULL) \
+        OR to_regclass('event_s' || want.slot) IS NULL \
      ORDER BY want.slot";
 
 impl Store {

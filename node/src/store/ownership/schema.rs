@@ -10,7 +10,7 @@ use uuid::Uuid;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::known_faults::{FENCE_BY_JOIN, KnownFault};
-use crate::store::{Stamp, Store, StoreError, column};
+use crate::store::{Stamp, Store, StoreError, column, ownership::layout};
 
 macro_rules! migrations {
     ($($name:literal)+) => {
@@ -47,6 +47,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V36__copies_of_answers"
     "V37__lease"
     "V38__closed_recovery"
+    "V39__bans_as_rows"
 );
 
 macro_rules! functions {
@@ -68,9 +69,8 @@ const FUNCTIONS: &str = functions!(
 const APPLIED: &str =
     "SELECT max(version), obj_description('slot_parents'::regproc, 'pg_proc') FROM tertulia_schema_history";
 
-/// The last migration of the first release. Its nodes refuse to start if their history table lists unknown migrations,
-/// and one may restart during an upgrade. So later migrations use a separate table.
-const FIRST_RELEASE: i32 = 4;
+/// The last migration that refinery's default history table lists. Stores have the later ones in [`LATER`].
+const LAST_IN_FIRST_TABLE: i32 = 4;
 const LATER: &str = "tertulia_schema_history";
 
 /// Serialises migrations and the making of partitions among all nodes: "tertulia" in ASCII.
@@ -96,16 +96,6 @@ const REVOKE_DEFAULT_GRANTS: &str = "SELECT revoke_default_grants(ARRAY( \
           WHERE pronamespace = quote_ident(current_schema())::regnamespace AND strpos($2, 'FUNCTION ' || proname || '(') > 0) \
          EXCEPT SELECT unnest($1::oid[]) UNION SELECT unnest(store_tables()) WHERE is_new), is_new) \
      FROM (SELECT NOT EXISTS (SELECT FROM store_identity)) store (is_new)";
-const SHARE_IF_NEW: &str = "SELECT share_tables() WHERE NOT EXISTS (SELECT 1 FROM slot_fence)";
-
-/// Which of a store's tables have a partition for each slot.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Layout {
-    /// All of them. Releases up to 0.2.0 work only with this.
-    PerSlot,
-    /// Only the log.
-    Shared,
-}
 
 /// Applies missing migrations and the SQL functions. A store that a newer release has migrated keeps its functions,
 /// which stay compatible with the previous release.
@@ -132,7 +122,8 @@ pub(in crate::store) async fn migrate(client: &mut Client) -> Result<(), StoreEr
 /// Returns the newest version that this build knows.
 async fn apply_migrations(client: &mut Client) -> Result<Option<i32>, refinery_core::Error> {
     let all = MIGRATIONS.iter().map(|(name, sql)| Migration::unapplied(name, sql)).collect::<Result<Vec<_>, _>>()?;
-    let (first, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|migration| migration.version() <= FIRST_RELEASE);
+    let (first, later): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|migration| migration.version() <= LAST_IN_FIRST_TABLE);
     Runner::new(&first).run_async(client).await?;
     let mut runner = Runner::new(&later).set_abort_missing(false);
     runner.set_migration_table_name(LATER).run_async(client).await?;
@@ -140,15 +131,31 @@ async fn apply_migrations(client: &mut Client) -> Result<Option<i32>, refinery_c
 }
 
 impl Store {
-    /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign. A store that never had a
-    /// slot gets the layout `if_new`.
-    pub async fn prepare(&self, stamp: Stamp, if_new: Layout) -> Result<(), StoreError> {
-        // The advisory lock lives as long as this connection.
+    /// Brings the schema up to date, whichever cluster the store belongs to. The returned connection holds the schema's lock.
+    ///
+    /// Fails for a store [in the old layout](Self::has_old_layout).
+    pub async fn migrated(&self) -> Result<Client, StoreError> {
         let mut client = self.connect("schema").await?;
+        if layout::is_old(&client).await? {
+            return Err(StoreError::OldLayout);
+        }
         client.batch_execute(SET_LONG_TIMEOUT).await?;
         self.lock_schema(&client).await?;
         migrate(&mut client).await?;
+        // The migrations leave a new store in the old layout. It is empty, so this is quick.
+        client.batch_execute(layout::CONVERT).await?;
+        self.is_migrated.store(true, Ordering::Relaxed);
+        Ok(client)
+    }
 
+    /// Brings the schema up to date, unless this process has done so.
+    pub(in crate::store) async fn migrate_once(&self) -> Result<(), StoreError> {
+        if self.is_migrated.load(Ordering::Relaxed) { Ok(()) } else { self.migrated().await.map(drop) }
+    }
+
+    /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign.
+    pub async fn prepare(&self, stamp: Stamp) -> Result<(), StoreError> {
+        let client = self.migrated().await?;
         if KnownFault::FenceByJoin.is_on() {
             client.batch_execute(FENCE_BY_JOIN).await?;
         }
@@ -162,11 +169,6 @@ impl Store {
             let cluster = tertulia_shard_map::ClusterId::from_bytes(found.0.into_bytes());
             return Err(StoreError::Foreign(format!("cluster {cluster}, store {}, {} slots", found.1, found.2)));
         }
-        if if_new == Layout::Shared {
-            client.batch_execute(SHARE_IF_NEW).await?;
-        }
-        let are_shared = client.query_one("SELECT tables_are_shared()", &[]).await?.try_get(0)?;
-        self.has_shared_tables.store(are_shared, Ordering::Relaxed);
         Ok(())
     }
 
@@ -181,11 +183,6 @@ impl Store {
             return Err(StoreError::HasTeams);
         }
         Ok(())
-    }
-
-    /// As of the last [`prepare`](Self::prepare). Only the speed of statements depends on it.
-    pub(in crate::store) fn layout(&self) -> Layout {
-        if self.has_shared_tables.load(Ordering::Relaxed) { Layout::Shared } else { Layout::PerSlot }
     }
 
     /// Keeps all others from making, attaching, detaching or dropping partitions. Held by the connection, until it ends or unlocks.
@@ -241,6 +238,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(sql_names::expand(FUNCTIONS).as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (38, "ee3cb85657688202"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (39, "c5bbfe4716bf529b"), "the hash may change only with the number");
     }
 }

@@ -119,7 +119,7 @@ impl Store {
         let others: Vec<Uuid> = read.others.iter().copied().map(user_column).collect();
         let rooms: Vec<Uuid> =
             read.rooms.iter().filter(|it| conversations.contains(it)).copied().map(conversation_column).collect();
-        let params = Params { layout: self.layout(), slot, all: vec![&slot, &ids, &user, &others, &reaches, &rooms] };
+        let params = Params { slot, all: vec![&slot, &ids, &user, &others, &reaches, &rooms] };
         let rows = self.ask_for(Some(read.user), Query::Consent, CO_MEMBERS, &params).await?;
         owned(&rows)?;
         let mut co_members = Vec::new();

@@ -14,8 +14,8 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, connections::look_up::column_of, connections::meter::Query, conversation::record::open,
-    conversation_column, counter, slot_column, user_column,
+    Store, StoreError, connections::look_up::column_of, connections::meter::Query, connections::planned::planned,
+    conversation::record::open, conversation_column, counter, slot_column, user_column,
 };
 
 macro_rules! row_columns {
@@ -198,7 +198,7 @@ impl Store {
         user: UserId,
     ) -> Result<Vec<(ConversationId, RowSummary)>, StoreError> {
         let (client, slot) = (self.loader().await?, slot_column(slot));
-        let statement = self.layout().planned(&client, SUMMARIES, slot).await?;
+        let statement = planned(&client, SUMMARIES, slot).await?;
         let read = |row: &Row| {
             let summary =
                 RowSummary { rev: rev(row.try_get(1)?), last_at_ms: row.try_get(2)?, unread: counter(row.try_get(3)?) };

@@ -11,8 +11,8 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, connections::meter::Query, conversation::history::owner, conversation::record::open,
-    conversation_column, conversation_from, counter, event_from, slot_column, user_column,
+    Store, StoreError, connections::meter::Query, connections::planned::planned_for_once, conversation::history::owner,
+    conversation::record::open, conversation_column, conversation_from, counter, event_from, slot_column, user_column,
 };
 use crate::time_zones;
 
@@ -100,7 +100,7 @@ pub struct StoredDevice {
     pub token: String,
     pub app_version: String,
     pub registered_at_ms: i64,
-    /// `None` if it was registered below level 4.
+    /// `None` if it was stored without one.
     pub sign_in: Option<SignIn>,
     pub options: Open<DeviceOptions>,
 }
@@ -309,7 +309,7 @@ impl Store {
     pub async fn device_users(&self, slot: Slot) -> Result<Vec<UserId>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let rows = client.query(&self.layout().planned_for_once(&client, USERS, slot).await?, &[&slot]).await?;
+        let rows = client.query(&planned_for_once(&client, USERS, slot).await?, &[&slot]).await?;
         rows.iter().map(|row| user(row, 0)).collect()
     }
 
@@ -326,7 +326,7 @@ impl Store {
             after.map_or((Uuid::nil(), Uuid::nil()), |it| (user_column(it.user), conversation_column(it.conversation)));
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = self.layout().planned_for_once(&client, UNNOTIFIED, slot).await?;
+        let statement = planned_for_once(&client, UNNOTIFIED, slot).await?;
         let params: [&(dyn ToSql + Sync); 5] = [&slot, &since_ms, &after_user, &after_conversation, &(limit as i64)];
         let rows = client.query(&statement, &params).await?;
         let unnotified = |row: &Row| {

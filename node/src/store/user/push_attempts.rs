@@ -7,6 +7,7 @@ use tokio_postgres::Row;
 use crate::store::{
     Store, StoreError,
     connections::meter::Query,
+    connections::planned::planned_for_once,
     conversation_column, conversation_from, counter, slot_column,
     user::notices::{ALL, check_owner, user},
     user_column,
@@ -58,7 +59,7 @@ impl Store {
     pub async fn shown(&self, slot: Slot, since_ms: i64, limit: usize) -> Result<Vec<StoredShown>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = self.layout().planned_for_once(&client, SHOWN, slot).await?;
+        let statement = planned_for_once(&client, SHOWN, slot).await?;
         let rows = client.query(&statement, &[&slot, &since_ms, &(limit as i64)]).await?;
         let shown = |row: &Row| {
             let (read, newest) = (Seq::new(counter(row.try_get(2)?)), Seq::new(counter(row.try_get(3)?)));

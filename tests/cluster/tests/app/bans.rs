@@ -14,7 +14,6 @@ async fn a_banned_user_stays_out_also_after_a_restart_and_a_merge_until_the_ban_
     // The group becomes large, so that its owner must look members up.
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).long_timeouts().set("node.fanout_limit", 2);
     let cluster = cluster.start().await;
-    cluster.wait_for_level().await;
     let connect = |name| Actor::connect(&cluster, 1, name, Transport::NativeJson);
     let (mut ana, mut bea, mut cai, mut guest) =
         tokio::join!(connect("ana"), connect("bea"), connect("cai"), connect("guest"));

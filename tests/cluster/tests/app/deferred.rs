@@ -14,7 +14,6 @@ use crate::fixtures::commands::{HOUR_MS, about, command, now_ms, schedule, set};
 /// All users share one slot, as many do in a large cluster.
 async fn group_of_three() -> (Cluster, [Actor; 3], ConversationId) {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).slots(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let connect = |name| Actor::connect(&cluster, 1, name, Transport::NativeJson);
     let (mut ana, bea, cai) = tokio::join!(connect("ana"), connect("bea"), connect("cai"));
     let group = ana.create("g", "us", &[bea.user(), cai.user()]).await.conversation_id;

@@ -23,9 +23,7 @@ async fn start(users_create_groups: bool) -> Cluster {
     let builder =
         builder.set("auth.api_keys.test", API_KEY_HASH).set("search.people", true).set("router.hold_ms", 2000);
     let builder = builder.set("conversations.users_create_groups", users_create_groups);
-    let cluster = builder.set("conversations.users_open_direct", false).start().await;
-    cluster.wait_for_level().await;
-    cluster
+    builder.set("conversations.users_open_direct", false).start().await
 }
 
 /// A user or the back end, over REST.

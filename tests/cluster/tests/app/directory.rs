@@ -41,7 +41,6 @@ async fn names(cluster: &Cluster, list: &str, filter: &str, between: impl FnOnce
 async fn the_directory_lists_each_entry_once_and_filters_by_type_across_slot_moves() {
     let cluster = Cluster::builder().nodes(2).routers(1).slots(4).long_timeouts().long_timeouts_for_moves();
     let cluster = &cluster.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     for user in ["ana", "bea", "cai", "dan", "eva", "erased"] {
         granted(cluster, "PATCH", &format!("users/{user}"), Some(json!({ "name": user }))).await;
     }

@@ -19,9 +19,7 @@ const ROUTER: Member = Member::Router(1);
 
 async fn start(builder: Builder) -> Cluster {
     let builder = builder.long_timeouts().without_pings().set("auth.api_keys.test", API_KEY_HASH);
-    let cluster = builder.set("retention.interval_ms", 200).start().await;
-    cluster.wait_for_level().await;
-    cluster
+    builder.set("retention.interval_ms", 200).start().await
 }
 
 /// Repeats a request until it succeeds.

@@ -30,7 +30,6 @@ async fn a_sync_collects_previews_from_all_owners_and_omits_those_that_are_unava
         .set("retention.interval_ms", 100)
         .start()
         .await;
-    cluster.wait_for_level().await;
     assert_eq!(cluster.connect(1, "new").await.welcome().level, Some(LEVEL));
     tokio::join!(
         a_long_backlog_of_a_large_group_is_counted(&cluster),

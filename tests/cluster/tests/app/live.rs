@@ -120,7 +120,6 @@ async fn a_bots_stream_goes_on_after_a_take_over(cluster: &Cluster, reader: &mut
 async fn streams_are_moderated_and_survive_a_take_over() {
     let cluster =
         Cluster::builder().stores(1).slots(4).long_timeouts().set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let mut reader = Actor::connect(&cluster, 2, "reader", Transport::NativeJson).await;
     sanctions_apply(&cluster, &mut reader).await;
     each_rule_hides_a_users_stream(&cluster, &mut reader).await;

@@ -60,7 +60,6 @@ async fn row_becomes(actor: &mut Actor, id: ConversationId, wanted: (u64, Option
 async fn history_sharing_clearing_and_deletion_survive_log_replay_and_export() {
     let builder = small().with_bucket().set("conversations.history", "all").set("retention.file_grace_ms", 0);
     let (cluster, copy) = tokio::join!(builder.set("attachments.sweep_interval_ms", 1000).start(), small().start());
-    tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
     let (shared, deleted, direct, ()) = tokio::join!(
         a_large_group_shares_its_past(&cluster),
         a_group_is_deleted(&cluster),

@@ -20,7 +20,6 @@ async fn a_silent_message_notifies_nobody_and_typing_is_not_delivered_in_a_close
     let builder =
         Cluster::builder().nodes(1).routers(1).workers(1).stores(1).slots(4).long_timeouts().notifying_by(&fcm);
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).set("push.push_after_ms", 200).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let away = cluster.login_with_phone("away").await.user;
@@ -60,7 +59,6 @@ async fn a_silent_message_notifies_nobody_and_typing_is_not_delivered_in_a_close
 #[tokio::test]
 async fn reactions_ignore_emoji_variants_create_no_contact_and_are_refused_on_cleared_messages() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let connect = |name| Actor::connect(&cluster, 1, name, Transport::NativeJson);
     let (mut ana, mut bea) = tokio::join!(connect("ana"), connect("bea"));
     bea.call(command("profile:set", &json!({ "who_adds_me": "contacts", "shares_presence": false }))).await;

@@ -79,7 +79,6 @@ async fn each_receiver_gets_its_configured_events_and_one_that_hangs_does_not_de
     let builder = with_receiver(small().set("worker.jobs_at_once", 1), "copy", &copy, &all);
     let some = "message.created,message.edited,message.deleted,member.left,conversation.deleted";
     let cluster = with_receiver(builder, "stuck", &stuck, some).start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (cluster.login("ana").await, cluster.login("bea").await.user);
 
     let act = async |topic: &str, request: &str, mut body: Value| {

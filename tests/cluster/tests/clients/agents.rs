@@ -32,7 +32,6 @@ async fn run_with(files: &[&str], nodes: u32, variables: &[(&str, &str)]) -> Clu
             .set("webhooks.secret", WEBHOOK_SECRET)
             .start()
             .await;
-    cluster.wait_for_level().await;
     let mut node = Command::new("node");
     node.args(["--test", "--test-reporter=spec", "--test-force-exit"]).args(files).envs([
         ("TERTULIA_URL", cluster.router_url(1).as_str()),

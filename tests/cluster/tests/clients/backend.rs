@@ -9,7 +9,7 @@ use std::{
 
 use tempfile::TempDir;
 use tertulia_shard_map::UserId;
-use tertulia_test_support::{Cluster, Login, Member, PortBlock, SLOTS_RETURN, eventually_within, within};
+use tertulia_test_support::{Cluster, Login, PortBlock, within};
 use tokio::process::Command;
 
 pub const API_KEY: &str = "tertulia_test";
@@ -105,15 +105,6 @@ impl Stage {
             builder = builder.set(&format!("auth.issuers.app.keys.{kid}.public_key_file"), file.display());
         }
         let cluster = settings.iter().fold(builder, |builder, (key, value)| builder.set(key, value)).start().await;
-        // `wait_for_level` signs in without a team, which a cluster with teams refuses.
-        let path = "/v1/app/directory/users?team=any";
-        let lists = async || cluster.ask_as(API_KEY, Member::Router(1), "GET", path, None).await.ok();
-        if settings == TEAMS {
-            eventually_within("teams to work", SLOTS_RETURN, async || lists().await.filter(|it| it.status == 200))
-                .await;
-        } else {
-            cluster.wait_for_level().await;
-        }
         Self { package: root().join("backend").join(package), cluster, webhook_port, smtp_port, keys, _ports: ports }
     }
 

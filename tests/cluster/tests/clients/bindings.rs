@@ -75,7 +75,6 @@ fn the_api_list_has_every_call_type_and_field_that_swift_has() {
 async fn the_python_client_passes_its_tests_against_a_cluster() {
     let cluster =
         Cluster::builder().nodes(2).set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let mut tests = Command::new(python_with_the_package(cluster.folder()));
     // Reuse the pytest that `scripts/test` has installed.
     let packages = files(&python_tools().join("lib")).into_iter().find(|path| path.ends_with("pytest/__init__.py"));

@@ -8,7 +8,6 @@ use tertulia_test_support::{Cluster, terminal::run};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_client_with_sqlite_files_views_and_push_runs_in_hermes() {
     let cluster = Cluster::builder().nodes(1).routers(1).long_timeouts().with_bucket().start().await;
-    cluster.wait_for_level().await;
     let mut node = Command::new("node");
     node.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/react/tests/hermes/run.mjs"))
         .arg(cluster.router_url(1));

@@ -83,7 +83,6 @@ async fn received(phone: &Phone, conversation: ConversationId, seq: u64) -> Mess
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queued_files_keep_their_order_survive_restarts_and_can_be_cancelled() {
     let cluster = Cluster::builder().nodes(1).routers(1).long_timeouts().with_bucket().start().await;
-    cluster.wait_for_level().await;
     let link = relay_bucket(&cluster).await;
     let (bea, caro) = (Phone::new(&cluster, "bea", "phone").await, Phone::new(&cluster, "caro", "phone").await);
     let ana = open(&cluster, "ana").await;
@@ -134,7 +133,6 @@ async fn queued_files_keep_their_order_survive_restarts_and_can_be_cancelled() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queued_files_are_encrypted_a_refused_one_can_be_retried_and_the_terminal_queues_them() {
     let cluster = Cluster::builder().nodes(1).routers(1).long_timeouts().with_bucket().start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (open(&cluster, "ana").await, Phone::new(&cluster, "bea", "phone").await);
     let direct = ana.direct(bea.user());
     let page = NewFile { name: "a.html".into(), content_type: "text/html".into(), ..photo() };

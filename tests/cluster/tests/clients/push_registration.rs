@@ -15,7 +15,6 @@ async fn answer(client: &Client) -> PushStatus {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_registration_survives_a_restart_is_retried_and_replaces_the_one_before() {
     let cluster = Cluster::builder().nodes(1).routers(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let token = cluster.token("ana").await;
     let listed = async |field: &str| -> Vec<Value> {
         let list = cluster.ask_as(&token, Member::Router(1), "GET", "/v1/devices", None).await.unwrap().json();

@@ -18,7 +18,6 @@ use crate::{
 async fn the_rust_client_can_stop_approve_retry_edit_and_forward_an_agent_answer() {
     let builder = Cluster::builder().nodes(1).stores(1).slots(2).long_timeouts();
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let phone = Phone::new(&cluster, "ana").await;
     let (ana, client) = (phone.user(), &phone.client);
     let group = client.create_group("Help", Vec::new()).unwrap();

@@ -102,7 +102,6 @@ async fn a_group_in_the_terminal_has_invitations_threads_pins_and_drafts() {
     let [ana, bruno] = ["ana", "bruno"].map(|name| Terminal::start(&cluster, name, 1, (110, 30)));
     let mut tablet = Actor::connect(&cluster, 2, "ana", Transport::NativeJson).await;
     let group = tablet.create("g", "Libros", &[]).await.conversation_id;
-    cluster.wait_for_level().await;
     ana.shows("Libros").await;
     ana.key("Enter");
     ana.shows("write a message").await;

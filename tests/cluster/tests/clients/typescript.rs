@@ -89,7 +89,6 @@ async fn the_typescript_client_sends_receives_edits_reacts_and_deletes() {
 async fn apps_on_the_typescript_client_use_their_own_user_ids_across_two_routers() {
     const JOSE: &str = "José Ñ/1,2";
     let cluster = Cluster::builder().nodes(1).stores(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let logins = [app_login(&cluster, "42", "Ana").await, app_login(&cluster, JOSE, "José").await];
     // One storage, as on a shared device.
     let folder = cluster.folder().join("device");
@@ -143,7 +142,6 @@ async fn apps_on_the_typescript_client_share_settings_threads_and_drafts() {
         App::typescript(&cluster.router_url(1), &login, &folder, Start::Online).await
     };
     let (mut ana, mut bea) = (open("ana", "phone").await, open("bea", "hers").await);
-    cluster.wait_for_level().await;
     let made = ana.call("group", json!({ "name": "Libros", "user_ids": [] })).await;
     let group: ConversationId = serde_json::from_value(made["conversation_id"].clone()).unwrap();
     let code = ana.call("invite", json!({ "conversation_id": group, "expires_at_ms": FAR_MS })).await;
@@ -204,7 +202,6 @@ async fn ana_as_the_server_has_it(cluster: &Cluster, conversation: ConversationI
 #[tokio::test]
 async fn the_typescript_client_loses_no_message_to_router_network_or_app_failures() {
     let cluster = Cluster::builder().long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let login = cluster.login("ana").await;
     let mut bruno = cluster.connect(2, "bruno").await;
     let folder = cluster.folder().join("ana");

@@ -10,7 +10,6 @@ async fn the_typescript_client_sends_and_caches_files_and_registers_devices() {
     let expo = FakeExpo::start().await;
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).with_bucket().long_timeouts();
     let cluster = builder.set_all(expo.settings()).start().await;
-    cluster.wait_for_level().await;
     let mut node = Command::new("node");
     node.arg(CASES).env("TERTULIA_URL", cluster.router_url(1)).kill_on_drop(true);
     assert!(node.status().await.expect("node starts").success());

@@ -9,7 +9,6 @@ const TEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/typescript
 async fn run_seeds(first: u32, count: u32) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
     let cluster = builder.set("limits.enabled", false).start().await;
-    cluster.wait_for_level().await;
     let mut node = Command::new("node");
     node.arg(TEST).args([first.to_string(), count.to_string()]);
     node.env("TERTULIA_URL", cluster.router_url(1)).kill_on_drop(true);

@@ -33,7 +33,6 @@ async fn schemathesis_finds_no_violation_of_the_openapi_document() {
         .set("auth.api_keys.test", API_KEY_HASH)
         .start()
         .await;
-    cluster.wait_for_level().await;
     // Create real data, because the ids that schemathesis makes up do not exist.
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;

@@ -366,7 +366,6 @@ async fn a_move_to_another_store_takes_keys_queues_and_backups_along() {
     let mut people = People::new(&cluster).await;
     people.round().await;
     // Carl has an erased recovery device, and a closed one with a key in its queue.
-    cluster.wait_for_level().await;
     let carl = Phone::new(&cluster, "carl", 1, 1).await;
     carl.put(&[], Some("f")).await;
     carl.replace_header("", "first", true).await;

@@ -92,7 +92,6 @@ async fn a_forward_is_encrypted_for_its_destination_and_a_draft_stays_local() {
     let cluster = cluster().await;
     let (ana, tablet) = (Phone::new(&cluster, "ana", "phone").await, Phone::new(&cluster, "ana", "tablet").await);
     let (bea, caro) = (Phone::new(&cluster, "bea", "phone").await, Phone::new(&cluster, "caro", "phone").await);
-    cluster.wait_for_level().await;
     let [with_bea, with_caro] = [&bea, &caro].map(|it| ana.client.set_encrypted_with(it.user(), true).unwrap());
     let said = ana.client.send(with_bea, "a secret").unwrap();
     ana.shows(with_bea, &["a secret"]).await;

@@ -31,7 +31,6 @@ async fn an_app_that_is_killed_at_any_write_loses_nothing() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_engines_run_in_hermes_with_the_same_keys() {
     let cluster = Cluster::builder().nodes(1).routers(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     node(&["client/react/tests/hermes/encryption.mjs", &cluster.router_url(1)]).await;
     cluster.assert_no_errors();
 }
@@ -51,7 +50,6 @@ async fn leaves_no_text(story: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).workers(1).stores(1).slots(4).with_bucket().long_timeouts();
     let builder = builder.set("router.allowed_origins", "*");
     let cluster = expo.settings().into_iter().fold(builder, |it, (key, value)| it.set(&key, value)).start().await;
-    cluster.wait_for_level().await;
 
     let (url, expo_url, terminal) = (cluster.router_url(1), expo.url(), binary("tertulia").display().to_string());
     let variables = [

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use tertulia_shard_map::{KeyDeviceId, Seq};
-use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_test_support::{Cluster, eventually};
 use tertulia_wire::limits::KEY_DEVICES_MAX;
 
 use super::{keys::Phone, messages::Phone as Device};
@@ -14,7 +14,6 @@ const BACKUP: &str = "/v1/keys/backup";
 
 pub async fn cluster() -> Arc<Cluster> {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
-    cluster.wait_for_level().await;
     Arc::new(cluster)
 }
 
@@ -218,19 +217,4 @@ async fn a_message_without_its_key_stays_unread_until_it_is_restored_or_skipped(
         }
         eventually("the message to be read", async || (unread() == 0).then_some(())).await;
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_connected_client_publishes_its_recovery_device_when_the_level_rises() {
-    let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("router.ping_interval_ms", "2000");
-    let cluster = builder.set("cluster.level_max", "17").start().await;
-    cluster.wait_for_level().await;
-    let ana = Device::new(&cluster, "ana", "phone").await;
-    ana.client.create_backup().unwrap();
-    let store = cluster.sql(1).await;
-    let devices = async || store.query("SELECT 1 FROM key_device", &[]).await.unwrap().len();
-    assert_eq!(devices().await, 1);
-    cluster.terminate(Member::Node(1)).await;
-    cluster.start_with(Member::Node(1), &[("cluster.level_max", "18")]);
-    eventually("the recovery device", async || (devices().await == 2).then_some(())).await;
 }

@@ -48,7 +48,6 @@ async fn files_are_encrypted_tampering_is_detected_and_a_report_can_verify_them(
     let cluster = Cluster::builder().nodes(1).with_bucket().set("auth.api_keys.test", API_KEY_HASH).start().await;
     let (ana, bea) = (Phone::new(&cluster, "ana", "phone").await, Phone::new(&cluster, "bea", "phone").await);
     let caro = Phone::new(&cluster, "caro", "phone").await;
-    cluster.wait_for_level().await;
     let is_decrypted = |it: &Message| it.decrypt_state == DecryptState::Decrypted;
 
     let direct = ana.client.set_encrypted_with(bea.user(), true).unwrap();

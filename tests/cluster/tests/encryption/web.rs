@@ -79,7 +79,6 @@ async fn a_browser_and_the_rust_client_share_encrypted_conversations() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).with_bucket().long_timeouts();
     let builder = builder.set("auth.api_keys.test", API_KEY_HASH);
     let cluster = builder.set("router.allowed_origins", &site.origin).start().await;
-    cluster.wait_for_level().await;
     let login = app_login(&cluster, WANDA, "Wanda").await;
     let url = format!("{}/?url={}&userId={WANDA}&token={}", site.origin, cluster.router_url(1), login.token);
     let browser = Browser::launch().await;

@@ -46,7 +46,6 @@ async fn clients_drop_messages_that_a_rolled_back_store_lost_and_keep_chatting()
 #[tokio::test]
 async fn a_node_takes_its_slots_over_again_when_a_store_restore_undoes_the_take_over() {
     let (cluster, node) = (Cluster::builder().nodes(1).routers(1).stores(1).slots(4).start().await, Member::Node(1));
-    cluster.wait_for_level().await;
     let mut ana = cluster.connect(1, "ana").await;
     let note = ana.send(ana.user(), "1", "a note").await;
     ana.close().await;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use tertulia_test_support::{Cluster, Member, SLOTS, SLOTS_RETURN, eventually, eventually_within};
-use tertulia_wire::cluster::LEVEL;
+use tertulia_wire::cluster::{LEVEL, OLDEST};
 
 use crate::fixtures::chatting::Chatting;
 
@@ -31,7 +31,7 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
     assert_eq!(cluster.sql(2).await.execute(nobodys, &[]).await.unwrap(), 1);
     fs::remove_dir_all(cluster.folder().join("data")).unwrap();
     // The level cannot rise, so it can only come from the stores.
-    ours.iter().for_each(|member| cluster.start_with(*member, &[("cluster.level_max", "0")]));
+    ours.iter().for_each(|member| cluster.start_with(*member, &[("cluster.level_max", &OLDEST.to_string())]));
     let refused = cluster.ctl(&["init", "--wait", "20"]);
     let reason = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && reason.contains("init --adopt"), "{reason}");
@@ -79,7 +79,6 @@ async fn a_known_node_with_an_empty_data_folder_is_refused_before_it_votes() {
 #[tokio::test]
 async fn two_configured_nodes_of_five_continue_without_the_others() {
     let cluster = Cluster::builder().nodes(5).routers(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let (mut ana, bea) = (cluster.connect(1, "ana").await, cluster.login("bea").await.user);
     ana.send(bea, "before", "hello").await;
     [1, 3, 5].into_iter().for_each(|node| cluster.kill(Member::Node(node)));

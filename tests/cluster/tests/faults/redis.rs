@@ -36,7 +36,6 @@ impl Stage {
             .set("limits.redis_patience_ms", 2_000)
             .start()
             .await;
-        cluster.wait_for_level().await;
         Self { cluster, receiver, redis }
     }
 

@@ -81,7 +81,6 @@ async fn messages_settings_and_sessions_survive_a_restart_of_all_nodes() {
     let mut ana = cluster.connect(1, "ana").await;
     let bea = cluster.login("bea").await;
     let sent = ana.send(bea.user, "t1", "before").await;
-    cluster.wait_for_level().await;
     let notes = ana.send(ana.user(), "n", "a note").await.conversation_id;
     let custom = json!({ "custom": { "colour": "red" } });
     assert_matches!(ana.call(set(notes, custom.clone())).await, Reply::Ack(_));

@@ -34,7 +34,6 @@ async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, to: UserId, pref
 #[tokio::test]
 async fn unwritten_rows_are_part_of_a_sync_and_survive_a_crash() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = cluster.connect(1, "bea").await;
 
@@ -65,7 +64,6 @@ async fn restart_after(cluster: &Cluster, statements: &str) {
 #[tokio::test]
 async fn the_gap_metric_counts_lost_inbox_rows_but_not_a_replayed_merge_or_rejoin() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).set("node.write_behind_ms", 0).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let (bea, guest) = (cluster.login("bea").await.user, cluster.connect(1, "guest").await.user());
     let merge_target = cluster.connect(1, "heir").await.user();

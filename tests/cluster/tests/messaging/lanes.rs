@@ -18,7 +18,6 @@ const READERS: usize = 40;
 
 /// Ana, the readers and their group.
 async fn gather(cluster: &Cluster) -> (Actor, Vec<Actor>, ConversationId) {
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(cluster, 1, "ana", Transport::NativeJson).await;
     let mut readers = Vec::new();
     for number in 0..READERS {

@@ -288,7 +288,6 @@ async fn the_event_that_takes_a_group_over_the_limit_sets_became_large() {
 async fn large_group_members_receive_only_permitted_events_and_in_order() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false);
     let cluster = builder.set("node.fanout_limit", 20).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let mut crowd = Vec::new();
     for (number, transport) in (0..110).zip([Transport::NativeJson, Transport::NativeMessagePack].into_iter().cycle()) {
         crowd.push(Actor::connect(&cluster, 1, &format!("viewer{number}"), transport).await);

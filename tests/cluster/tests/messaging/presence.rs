@@ -61,7 +61,6 @@ async fn messages_are_delivered_without_redis_and_presence_recovers_with_it() {
 async fn at_its_watch_limit_a_node_reports_unwatched_users_and_accepts_them_once_there_is_room() {
     let cluster =
         Cluster::builder().nodes(1).routers(1).set("node.presence_watches_max", 3).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(1, "bea").await);
     let mut peers = Vec::new();
     for name in ["carla", "dora"] {

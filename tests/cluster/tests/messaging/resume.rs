@@ -205,8 +205,6 @@ async fn all_the_same(cluster: &Cluster, name: &str, phone: &mut Device, laptop:
 async fn a_randomly_reconnecting_device_converges_with_the_other_clients() {
     let seed = seed();
     let cluster = Cluster::builder().long_timeouts().start().await;
-    // Until then, pushes give a new member the edits of older messages, which history does not.
-    cluster.wait_for_level().await;
     for round in 0..ROUNDS {
         let mut rng = StdRng::seed_from_u64(seed.wrapping_add(round));
         let names = ["ana", "bea", "caro", "dana"].map(|name| format!("{name}{round}"));

@@ -12,7 +12,6 @@ async fn scheduled_messages_are_sent_once_and_in_order_after_a_crash_mid_send() 
     let node = Member::Node(1);
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).long_timeouts().start().await;
     let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(1, "bea").await);
-    cluster.wait_for_level().await;
     let sql = cluster.sql(1).await;
     // Holds the node at the worst moment, as a full disk would.
     sql.batch_execute("ALTER TABLE schedule ADD CONSTRAINT unsettled CHECK (state <> 'sent')").await.unwrap();

@@ -68,7 +68,6 @@ async fn search_matches_parts_of_words_in_any_script_and_drops_deleted_text_and_
         .long_timeouts()
         .start()
         .await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let canary = ana.send(ana.user(), "c", "canary").await;
     let notes = canary.conversation_id;
@@ -116,7 +115,6 @@ async fn search_matches_parts_of_words_in_any_script_and_drops_deleted_text_and_
 async fn the_index_holds_only_text_a_searcher_may_read_and_drops_stale_text() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
     let cluster = builder.set("search.tidy_ms", 200).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let group = ana.create("g", "kitchen", &[]).await.conversation_id;
@@ -148,7 +146,6 @@ async fn the_index_holds_only_text_a_searcher_may_read_and_drops_stale_text() {
 async fn the_search_index_recovers_after_a_crash_or_move_and_one_failed_store_gives_partial_results() {
     let builder = Cluster::builder().nodes(2).routers(1).stores(2).slots(16).long_timeouts().long_timeouts_for_moves();
     let cluster = builder.set("search.tidy_ms", 200).set("search.people", true).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let (me, needle) = (ana.user(), json!({ "text": "needle" }));
     // More than one step of indexing, and than one page.
@@ -193,7 +190,6 @@ async fn searches_can_be_switched_off_and_have_a_limit_of_their_own() {
     let builder =
         Cluster::builder().nodes(1).routers(1).stores(1).slots(16).long_timeouts().set("search.messages", false);
     let cluster = builder.set("limits.enabled", true).set("limits.searches", 1).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::Rest).await;
     let search = command("search:messages", &json!({ "text": "a" }));
     assert!(ana.refused(search.clone()).await.message.contains("search.messages"));

@@ -40,7 +40,6 @@ async fn app_user_ids_are_resolved_in_pushes_webhooks_and_replies_with_a_cold_ca
     let receiver = Receiver::start().await;
     let cluster =
         small().workers(1).set("webhooks.url", receiver.url()).set("webhooks.secret", receiver.secret()).start().await;
-    cluster.wait_for_level().await;
 
     // Pushes keep their order, although only some wait for a text. Nobody who is mentioned has ever signed in.
     let (mut ana, mut bea) = (cluster.connect(1, "id:42").await, cluster.connect(2, "id:bea@example.org").await);
@@ -98,7 +97,6 @@ async fn app_user_ids_are_resolved_in_pushes_webhooks_and_replies_with_a_cold_ca
 #[tokio::test]
 async fn clients_with_app_user_ids_exchange_encrypted_messages() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (Phone::new(&cluster, "id:42").await, Phone::new(&cluster, "id:bea@example.org").await);
     let conversation = ana.client.set_encrypted_with(bea.user(), true).expect("it is set");
     ana.client.send_to(bea.user(), "between us").expect("it is kept");

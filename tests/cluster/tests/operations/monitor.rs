@@ -20,7 +20,6 @@ async fn monitored(builder: Builder) -> (Cluster, AlertSink) {
     let builder = builder.set("monitor.interval_ms", 300).set("monitor.stall_ms", 2_000);
     // The test machine's disk may be slow or nearly full.
     let cluster = builder.set("monitor.ignore", "disk: is").set_all(sink.settings()).start().await;
-    cluster.wait_for_level().await;
     beats(&sink, 1).await;
     (cluster, sink)
 }
@@ -136,7 +135,6 @@ async fn a_heartbeat_that_its_service_ignores_fails_the_test_alert_and_shows_in_
     let sink = AlertSink::start().await;
     let mistyped = sink.settings().into_iter().map(|(key, url)| (key, url.replace("/ping/", "/ping/x")));
     let cluster = small().set("monitor.interval_ms", 300).set_all(Vec::from_iter(mistyped)).start().await;
-    cluster.wait_for_level().await;
     prints(&cluster, "doctor --test-alert", 1, "ignores the call: OK (not found)").await;
     sink.wait_for(&["warning: monitor.heartbeat_url"]).await;
     let is_shown = async || {

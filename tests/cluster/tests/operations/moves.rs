@@ -54,7 +54,6 @@ async fn assert_clean(cluster: &Cluster, store: u32, gone: &BTreeSet<u64>) {
 async fn an_open_answer_keeps_its_writer_through_a_move() {
     let builder = Cluster::builder().long_timeouts().nodes(2).stores(2).slots(2);
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let phone = Phone::new(&cluster, "ana").await;
     let group = phone.client.create_group("Help", Vec::new()).unwrap();
     let asked = phone.client.send(group, "A refund?").unwrap();
@@ -112,8 +111,8 @@ async fn slots_move_to_another_store_and_back_under_chat() {
 }
 
 #[tokio::test]
-async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
-    let cluster = Cluster::builder().long_timeouts().nodes(2).stores(2).slots(8).start_unconverted().await;
+async fn a_store_without_slots_keeps_one_connection_of_each_node_and_takes_slots_again() {
+    let cluster = Cluster::builder().long_timeouts().nodes(2).stores(2).slots(8).start().await;
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
     let move_to = async |store: u32| {
@@ -121,13 +120,6 @@ async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
         assert_clean(&cluster, 3 - store, &moving).await;
         succeeded(&cluster.ctl_async(&["verify", "--no-rest"]).await);
     };
-    let convert = async |store| succeeded(&cluster.ctl_async(&["store", "convert", store, "--yes"]).await);
-    move_to(2).await;
-    let unconfirmed = cluster.ctl_async(&["store", "convert", "2"]).await;
-    assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("store 2 will wait"), "{unconfirmed:?}");
-    assert!(convert("2").await.contains("is converted"));
-    assert!(convert("2").await.contains("already"));
-    move_to(1).await;
     move_to(2).await;
 
     let (sql, open) = (
@@ -139,7 +131,6 @@ async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
         (sql.query_one(open, &[]).await.expect("it answers").get::<_, i64>(0) == 2).then_some(())
     })
     .await;
-    assert!(convert("1").await.contains("is converted"));
     move_to(1).await;
     chatting.check().await;
     cluster.assert_no_errors();

@@ -270,7 +270,6 @@ async fn the_bench_runs_group_read_and_reconnect_workloads() {
 
     bench_of_some(&cluster, "reads", &["--reads", "120", "--old", "6", "--pairs", "3"]).await;
     bench_of_some(&cluster, "reads", &["--reads", "2", "--read", "mailbox", "--old", "3", "--pairs", "3"]).await;
-    cluster.wait_for_level().await;
     bench_of_some(&cluster, "reads", &["--reads", "600", "--read", "search", "--old", "1", "--pairs", "1"]).await;
     // The rows must be as the cluster would have written them.
     cluster.ctl_ok(&["verify"]);
@@ -287,7 +286,6 @@ async fn the_bench_fills_a_room_and_every_viewer_receives_its_last_message() {
     let builder = Cluster::builder().nodes(1).set("limits.enabled", false).set("node.fanout_limit", 20);
     let cluster = builder.long_timeouts().start().await;
     cluster.write_pid_files();
-    cluster.wait_for_level().await;
     let room = bench(&cluster, &["--room", "130", "--seconds", "5", "--rate", "10", "--pairs", "2"]).await;
     assert_eq!([&room["complete"], &room["errors"], &room["others_faults"]], [130, 0, 0], "{room}");
     cluster.assert_no_errors();
@@ -297,7 +295,6 @@ async fn the_bench_fills_a_room_and_every_viewer_receives_its_last_message() {
 async fn the_benchs_room_visitors_recover_after_an_owner_and_a_router_die() {
     let cluster = Cluster::builder().set("auth.api_keys.test", API_KEY_HASH).start().await;
     cluster.write_pid_files();
-    cluster.wait_for_level().await;
     let nodes = (1..=3).map(|id| format!("--node={id}={}", cluster.address(Member::Node(id)))).collect::<Vec<_>>();
     let arguments = ["--watch", "60", "--arrive", "3", "--seconds", "2", "--kill"].into_iter();
     let report = bench(&cluster, &Vec::from_iter(arguments.chain(nodes.iter().map(String::as_str)))).await;

@@ -63,7 +63,6 @@ async fn the_audit_log_records_keys_and_operators_survives_failover_and_detects_
         .set("node.operator_token", TOKEN)
         .start()
         .await;
-    cluster.wait_for_level().await;
     let made = ctl(&cluster, &["api-key", "notices", "--scope", "messages:write", "--scope", "audit:read"]);
     let (key, line) = (made.lines().next().unwrap(), made.lines().last().unwrap());
     let config = fs::read_to_string(cluster.config_path()).unwrap();
@@ -145,7 +144,6 @@ async fn streamed_deltas_from_a_back_end_neither_flood_the_audit_log_nor_use_up_
     let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("router.trusted_proxies", "127.0.0.1");
     let builder = builder.set("limits.enabled", true).set("limits.window_ms", 600_000);
     let cluster = builder.set("limits.requests_per_address", 2).start().await;
-    cluster.wait_for_level().await;
     let ask = async |key: &str, method: &str, path: &str, body: Value| {
         let headers = [("Authorization", &*format!("Bearer {key}")), ("X-Forwarded-For", "192.0.2.7")];
         let path = format!("/v1/app/conversations{path}");

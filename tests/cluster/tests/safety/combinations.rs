@@ -33,7 +33,6 @@ async fn features_keep_their_guarantees_in_combination() {
         .set("attachments.sweep_interval_ms", 1000)
         .start()
         .await;
-    cluster.wait_for_level().await;
     tokio::join!(
         a_deletion_takes_reactions_and_files_along(&cluster),
         a_newcomer_gets_no_edit_of_an_older_message(&cluster),

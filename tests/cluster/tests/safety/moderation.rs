@@ -42,7 +42,6 @@ impl Stage {
             .set("webhooks.secret", receiver.secret())
             .set("webhooks.events", "message.created,sanction.imposed,sanction.lifted,message.refused,message.masked");
         let cluster = builder(base).start().await;
-        cluster.wait_for_level().await;
         Self { cluster, receiver }
     }
 

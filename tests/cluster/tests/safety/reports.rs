@@ -115,7 +115,6 @@ async fn report_handling_and_message_removal_survive_moves_and_node_and_redis_fa
             .set("limits.window_ms", 600_000)
             .set("reports.evidence_keep_days", 0);
     let stage = Stage { cluster: builder.start().await, receiver };
-    stage.cluster.wait_for_level().await;
 
     evidence_outlasts_its_message_and_goes_after_the_resolution(&stage).await;
     a_disclosure_is_verified_against_the_stored_message(&stage).await;

@@ -63,7 +63,6 @@ async fn an_expired_message_is_removed_from_the_store_and_devices_and_its_file_o
     let builder = Cluster::builder().nodes(1).routers(2).stores(1).slots(16).long_timeouts().with_bucket();
     let builder = builder.set("retention.interval_ms", 200).set("retention.file_grace_ms", 0);
     let cluster = builder.set("attachments.sweep_interval_ms", 1000).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let phone = Phone::new(&cluster, "bea").await;
@@ -134,7 +133,6 @@ async fn retention_by_message_count_continues_through_a_move_and_a_take_over() {
         .set("router.hold_ms", 15_000);
     let builder = builder.set("retention.interval_ms", 100).set("retention.retry_window_ms", 1000);
     let cluster = builder.set("retention.messages", 3).set("retention.direct.messages", 0).start().await;
-    cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let group = ana.create("g", "brief", &[bea.user()]).await.conversation_id;

@@ -89,12 +89,10 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
     let builder =
         Cluster::builder().long_timeouts_for_moves().stores(2).slots(4).set("auth.api_keys.test", API_KEY_HASH);
     let cluster = builder.long_timeouts().start().await;
-    // The level has yet to rise, so this session is listed only if its router attaches it again.
     let earlier = now_ms() / 1000 - 600;
     let firebase = async |auth_time: i64| cluster.login_with_claims("ana", json!({ "auth_time": auth_time })).await;
     let old = firebase(earlier).await;
     let socket = Actor::connect_as(&cluster, 2, old.clone(), Transport::NativeJson).await;
-    cluster.wait_for_level().await;
     becomes("the session to be listed", 1, async || listed(&cluster, &old).await.len()).await;
     let entry = listed(&cluster, &old).await.remove(0);
     assert_eq!((&entry["since_ms"], &entry["connected"]), (&json!(earlier * 1000), &json!(true)));
@@ -158,7 +156,6 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_rust_client_signs_out_another_device_and_then_itself() {
     let cluster = Cluster::builder().nodes(1).stores(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let login = cluster.login_with_claims("ana", json!({ "sid": "laptop" })).await;
     let laptop = Actor::connect_as(&cluster, 2, login, Transport::NativeJson).await;
     let phone = Phone::new(&cluster, "ana").await;
@@ -176,7 +173,6 @@ async fn the_rust_client_signs_out_another_device_and_then_itself() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_rust_client_renews_its_token_without_reconnecting() {
     let cluster = Cluster::builder().nodes(1).stores(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     // Without `iat`, a session is listed with the time at which it connected.
     let next = cluster.login_with_claims("ana", json!({ "iat": null })).await;
     let first = cluster.login_with_claims("ana", json!({ "iat": null, "exp": now_ms() / 1000 + 10 })).await;

@@ -119,7 +119,6 @@ pub async fn play(scenarios: &[Scenario], castings: &[Casting]) {
         .long_timeouts()
         .start()
         .await;
-    cluster.wait_for_level().await;
     let all = scenarios.iter().flat_map(|scenario| castings.iter().map(move |casting| (scenario, *casting)));
     let possible = all.filter(|(scenario, casting)| casting.can_play(scenario));
     let plays = possible.enumerate().map(|(number, (scenario, casting))| async move {

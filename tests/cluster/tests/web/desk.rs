@@ -16,7 +16,6 @@ async fn staff_can_use_the_moderation_desk_after_single_sign_on() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket().long_timeouts();
     let builder = builder.set("moderation.lists.scams.action", "hold").set("moderation.lists.scams.words", "airdrop");
     let cluster = builder.set("limits.enabled", false).start().await;
-    cluster.wait_for_level().await;
     for path in ["/desk", "/desk/app.js", "/desk/api/ways"] {
         assert_eq!(cluster.get(ROUTER, path).await.unwrap().status, 404, "{path} without [desk]");
     }
@@ -55,7 +54,6 @@ admin.people = ["root@example.org"]
 async fn staff_cannot_read_messages_while_the_audit_log_is_unwritable() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).set("desk.dev_sign_in", true);
     let cluster = cluster.long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let to = cluster.login("bruno").await.user;
     let mut ana = cluster.connect(1, "ana").await;
     let conversation = ana.send(to, "t1", "between us").await.conversation_id;

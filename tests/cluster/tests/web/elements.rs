@@ -11,7 +11,6 @@ async fn run(file: &str, list: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).with_bucket().long_timeouts();
     let builder = builder.set("limits.enabled", false).set("auth.api_keys.test", API_KEY_HASH);
     let cluster = builder.set(list, &site).start().await;
-    cluster.wait_for_level().await;
     let url = cluster.router_url(1);
     let variables = [("TERTULIA_URL", url.as_str()), ("TERTULIA_SITE", &site), ("TERTULIA_API_KEY", API_KEY)];
     browser::run_tests(&format!("elements/{file}"), &variables).await;

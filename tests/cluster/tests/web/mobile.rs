@@ -14,7 +14,6 @@ async fn run(file: &str) {
         .set("search.people", true);
     let settings = apns.settings().into_iter().chain(expo.settings());
     let cluster = settings.fold(builder, |builder, (key, value)| builder.set(&key, value)).start().await;
-    cluster.wait_for_level().await;
 
     let (url, expo_url) = (cluster.router_url(1), expo.url());
     let private_key = fs::read_to_string(cluster.folder().join("pki/jwt.key.pem")).unwrap();

@@ -9,7 +9,6 @@ async fn tour(name: &str) {
     let port = ports.take().to_string();
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).with_bucket().long_timeouts();
     let cluster = builder.set("limits.enabled", false).set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let url = cluster.router_url(1);
     let variables = [
         ("TERTULIA_URL", url.as_str()),

@@ -86,7 +86,6 @@ async fn the_chat_pages_session_tests_pass() {
 async fn run_tests(file: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
     let cluster = builder.set("search.people", true).set("limits.enabled", false).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let key = cluster.folder().join("pki/jwt.key.pem").display().to_string();
     browser::run_tests(file, &[("TERTULIA_URL", &cluster.router_url(1)), ("TERTULIA_SIGNING_KEY", &key)]).await;
     cluster.assert_no_errors();
@@ -107,7 +106,6 @@ async fn a_page_below_the_minimum_client_version_shows_a_too_old_banner() {
 #[tokio::test]
 async fn without_the_development_sign_in_the_page_takes_an_apps_tokens_and_user_ids() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).long_timeouts().start().await;
-    cluster.wait_for_level().await;
     let config = fs::read_to_string(cluster.config_path()).unwrap();
     fs::write(cluster.config_path(), config.replace("dev_signing_key_file", "# dev_signing_key_file")).unwrap();
     cluster.restart(Member::Router(1)).await;
@@ -356,7 +354,6 @@ async fn a_hidden_page_leaves_the_notification_to_the_phone_and_reading_withdraw
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).workers(1).long_timeouts().notifying_by(&fcm);
     // At this interval the node learns that a notification was sent. Only then does the delivery count.
     let cluster = cluster.set("queue.resweep_ms", 1000).start().await;
-    cluster.wait_for_level().await;
     let (browser, mut ana) = (Browser::launch().await, cluster.connect(1, "ana").await);
     let page = browser.page(&cluster.router_url(1)).await;
     // Another sign-in than the page's, because a connected one gets no withdrawal.

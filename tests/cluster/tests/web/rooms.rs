@@ -16,9 +16,6 @@ async fn run(file: &str, teams: Option<&str>) {
     let builder = teams.into_iter().fold(builder, |builder, teams| builder.set("conversations.teams", teams));
     let cluster = expo.settings().into_iter().fold(builder, |builder, (key, value)| builder.set(&key, value));
     let cluster = cluster.start().await;
-    if teams.is_none() {
-        cluster.wait_for_level().await;
-    }
 
     let (url, expo_url) = (cluster.router_url(1), expo.url());
     let private_key = fs::read_to_string(cluster.folder().join("pki/jwt.key.pem")).unwrap();

@@ -9,7 +9,6 @@ async fn every_screen_works_at_the_size_of_a_phone() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).with_bucket().long_timeouts();
     let builder = builder.set("search.people", true).set("limits.enabled", false);
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let url = cluster.router_url(1);
     browser::run_tests("screens.test.mjs", &[("TERTULIA_URL", url.as_str()), ("TERTULIA_API_KEY", API_KEY)]).await;
     cluster.assert_no_errors();

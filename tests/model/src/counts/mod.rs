@@ -32,7 +32,6 @@ pub async fn run(seeds: Range<u64>) {
     for seeds in Vec::from_iter(seeds).chunks(SEEDS_AT_ONCE) {
         let builder = || -> Builder { small().set("limits.enabled", false).long_timeouts_for_moves() };
         let (cluster, copy) = &tokio::join!(builder().stores(2).start(), builder().start());
-        tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
         let mut worlds = join_all(seeds.iter().map(|seed| World::create(cluster, *seed))).await;
         join_all(worlds.iter_mut().map(World::play)).await;
         let store = cluster.sql(1).await;

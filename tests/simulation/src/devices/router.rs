@@ -99,7 +99,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         commands_in_flight: 64,
     };
     Welcome {
-        level: None,
+        level: Some(tertulia_wire::cluster::LEVEL),
         uploads: None,
         users_require_encryption: None,
         encryption: None,

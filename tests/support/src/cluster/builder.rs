@@ -194,24 +194,6 @@ impl Builder {
         cluster
     }
 
-    /// The same, with stores in the layout of 0.2.0: they are made while the level is held back.
-    pub async fn start_unconverted(self) -> Cluster {
-        let cluster = self.start_servers().await;
-        let ours = Vec::from_iter(cluster.members().into_iter().filter(|member| member.is_ours()));
-        ours.iter().for_each(|member| cluster.start_with(*member, &[("cluster.level_max", "0")]));
-        cluster.initialise().await;
-        for member in &ours {
-            cluster.wait_ready(*member).await;
-        }
-        ours.iter().for_each(|member| cluster.kill(*member));
-        ours.iter().for_each(|member| cluster.start(*member));
-        for member in ours {
-            cluster.wait_ready(member).await;
-        }
-        cluster.wait_for_level().await;
-        cluster
-    }
-
     /// Its folder and its configuration alone: for tests of what starts it.
     pub fn lay_out(self) -> Cluster {
         self.prepare()

@@ -3,10 +3,9 @@
 use std::{collections::BTreeSet, path::PathBuf, process::Command};
 
 use parking_lot::Mutex;
-use tertulia_shard_map::ConversationId;
 
 use super::Cluster;
-use crate::{Member, Release, SLOTS_RETURN, eventually_within, member::binary};
+use crate::{Member, Release, member::binary};
 
 /// The release that the cluster began with.
 #[derive(Debug)]
@@ -54,16 +53,5 @@ impl Cluster {
 
     fn earlier(&self) -> &Earlier {
         self.earlier.as_ref().expect("the cluster began with an earlier release")
-    }
-
-    /// Until every router takes what today's release has added. A new cluster is at that level within seconds.
-    pub async fn wait_for_level(&self) {
-        let token = self.token("doorkeeper").await;
-        let path = format!("/v1/conversations/{}/threads", ConversationId::from_u128(1));
-        for router in self.members().into_iter().filter(|member| matches!(member, Member::Router(_))) {
-            let is_taken =
-                async || self.ask_as(&token, router, "GET", &path, None).await.ok().filter(|it| it.status == 404);
-            eventually_within("the cluster to be at today's level", SLOTS_RETURN, is_taken).await;
-        }
     }
 }

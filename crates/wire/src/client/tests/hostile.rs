@@ -10,7 +10,6 @@ fn an_unknown_command_type_fails_alone_and_keeps_its_request_id() {
     assert_eq!((commands[2].id, &commands[2].command), (None, &Ok(Command::Ping)));
 }
 
-#[cfg(feature = "v0_4")]
 #[test]
 fn the_no_reply_flag_is_set_only_by_a_boolean_true() {
     for (value, expected) in [("true", true), ("false", false), ("null", false), ("1", false), (r#""true""#, false)] {

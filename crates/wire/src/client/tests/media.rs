@@ -2,13 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{
-    MessageBody,
-    client::{Command, SendMessage},
-    encode_message,
-    level::{BANS, MEDIA},
-    without_hints,
-};
+use crate::{MessageBody, client::SendMessage, encode_message, level::OLDEST, without_hints};
 
 /// A message with two files, and these fields.
 fn message(mut fields: Value) -> SendMessage {
@@ -57,14 +51,13 @@ fn an_invalid_media_or_link_field_is_rejected_by_name() {
 }
 
 #[test]
-fn media_and_link_hints_are_dropped_for_older_clusters_and_retry_comparison() {
+fn media_and_link_hints_are_left_out_when_a_retry_is_compared() {
     for fields in [
         json!({ "media": [{ "thumbnail_of": 1 }] }),
         json!({ "link": { "url": "https://a", "title": "t", "picture": 0 } }),
     ] {
-        let (send, rich) = (Command::Send(message(fields.clone())), body(fields));
-        assert_eq!(send.clone().lowered_to(MEDIA), send);
-        assert_eq!(send.lowered_to(BANS), Command::Send(message(json!({}))));
+        let rich = body(fields);
+        assert_eq!(rich.level(), OLDEST, "so that its append has facts");
         assert_eq!(without_hints(&encode_message(&rich)), Some(encode_message(&body(json!({})))));
         assert_eq!(Vec::from_iter(rich.main_attachments().map(|file| file.name.as_str())), ["second"]);
     }

@@ -4,7 +4,6 @@ mod frames;
 mod fuzz;
 mod golden;
 mod hostile;
-#[cfg(feature = "v0_4")]
 mod media;
 mod profile_fields;
 mod round_trips;

@@ -87,11 +87,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
         };
         Reply::Welcome(Welcome {
             level: None,
-            #[cfg(feature = "v0_4")]
             uploads: None,
-            #[cfg(feature = "v0_4")]
             users_require_encryption: None,
-            #[cfg(feature = "v0_5")]
             encryption: None,
             user,
             session_id: SessionId::from_u128(session),
@@ -174,7 +171,7 @@ proptest! {
         for format in Format::ALL {
             let decoded = decode_commands(format, &encode_commands(format, &borrowed)).unwrap();
             let want: Vec<_> = commands.iter().cloned()
-                .map(|(id, command)| DecodedCommand { id: Some(id), trace: None, #[cfg(feature = "v0_4")] no_reply: false, command: Ok(command) }).collect();
+                .map(|(id, command)| DecodedCommand { id: Some(id), trace: None, no_reply: false, command: Ok(command) }).collect();
             prop_assert_eq!(decoded, want);
         }
     }

@@ -7,7 +7,7 @@ use tertulia_shard_map::{
     StoreLocation, UserId,
 };
 
-use super::{ANY, ReplyFamily, Request, UnexpectedReply, callers::*, rate::Rate};
+use super::{ReplyFamily, Request, UnexpectedReply, callers::*, rate::Rate};
 use crate::{
     EventRecord, Open,
     audit::{AuditPage, AuditRead, AuditReply, Stamped},
@@ -26,16 +26,16 @@ pub mod audit {
         pub enum AuditCall in Call::Audit {
             /// Answered after the commit. Like `Read` and `Trim`, it goes to the owner of [`SLOT`](crate::audit::SLOT).
             Append(acts: Vec<Stamped> as Append) -> AuditReply::Done
-                => { from: EVERYBODY, level: SAFETY, rate: None, users: [] }
+                => { from: EVERYBODY, rate: None, users: [] }
             Read(read: AuditRead) -> AuditReply::Page(AuditPage)
-                => { from: ROUTERS | OPERATORS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS | OPERATORS, rate: None, users: [] }
             /// Records the act and deletes one batch of the lines below `before`. Repeat it until the answer is `Done`.
             Trim { by: Stamped, before: u64 } -> AuditReply
-                => { from: OPERATORS, level: SAFETY, rate: None, users: [] }
+                => { from: OPERATORS, rate: None, users: [] }
             /// Queues an entry on any node, which appends it when it can. Operators also act while the log's store is
             /// down.
             Note(act: Stamped as Note) -> AuditReply::Done
-                => { from: OPERATORS, level: SAFETY, rate: None, users: [] }
+                => { from: OPERATORS, rate: None, users: [] }
         }
     }
 }
@@ -50,10 +50,10 @@ pub mod feed {
         pub enum FeedCall in Call::Feed {
             /// Which of these slots may have something new. Answered from memory, once there is one or after `wait_ms`.
             Changed { slots: Vec<(Slot, FeedPosition)>, wait_ms: u32 } -> FeedReply::Changed(Vec<Slot>)
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Answered by `Page` or `Reset`.
             Read(read: FeedRead) -> FeedReply
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -70,17 +70,17 @@ pub mod keys {
         pub enum KeysRead in Call::ReadKeys {
             /// The active devices of these users.
             Devices { slot: Slot, users: Vec<UserId> } -> KeysFound::Devices(Vec<KeyDeviceRecord>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// A device's queued messages after a position, in order.
             Messages { to: DeviceAddress, after: QueuePosition, limit: u32 }
                 -> KeysFound::Messages { messages: Vec<DeviceMessageRecord>, has_more: bool }
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             BackupHeader { user: UserId } -> KeysFound::BackupHeader(Option<String>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// A page of backup entries with ids above `after`, in id order.
             BackupEntries { user: UserId, after: Option<String>, limit: u32 }
                 -> KeysFound::BackupEntries { entries: Vec<BackupEntry>, has_more: bool }
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 
@@ -88,26 +88,23 @@ pub mod keys {
         /// A write of key data. All its users, except senders, are in one slot.
         pub enum KeysWrite in Call::WriteKeys {
             PutDevice(put: PutKeyDevice) -> KeysWritten::PutDevice { one_time_keys: u32 }
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             RemoveDevice(device: DeviceAddress as RemoveDevice) -> KeysWritten::RemoveDevice
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// Claims one key of each device. It is not idempotent: a retry claims further keys.
-            Claim { slot: Slot, devices: Vec<DeviceAddress> } -> KeysWritten::Claim(Vec<ClaimedKey>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Send { slot: Slot, sender: UserId, messages: Vec<NewDeviceMessage> } -> KeysWritten::Send(Vec<SentToDevice>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Acknowledges a device's queued messages up to a position.
             Acknowledge { to: DeviceAddress, up_to: QueuePosition } -> KeysWritten::Acknowledge
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             PutBackupHeader { user: UserId, body: String } -> KeysWritten::PutBackupHeader
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             PutBackupEntries { user: UserId, entries: Vec<BackupEntry> } -> KeysWritten::PutBackupEntries
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Clears the backup's header, and one batch of the entries above `after`.
             EmptyBackup { user: UserId, after: Option<String> } -> KeysWritten::EmptyBackup { next: Option<String> }
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// Like `Claim`, but limits how many one-time keys `claimer` can take from one device. Below level 1
-            /// routers send `Claim`.
+                => { from: ROUTERS, rate: None, users: [] }
+            /// Claims one key of each device, and limits how many one-time keys `claimer` can take from one. It is not
+            /// idempotent: a retry claims further keys.
             ClaimFor {
                 slot: Slot,
                 claimer: UserId,
@@ -117,7 +114,7 @@ pub mod keys {
                 #[serde(default)]
                 spared: Vec<DeviceAddress>,
             } -> KeysWritten::Claim(Vec<ClaimedKey>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Stores a header or entries, provided that the backup's header is `if_header`. An empty `if_header` means
             /// that there must be no backup.
             UpdateBackup {
@@ -130,7 +127,7 @@ pub mod keys {
                 #[serde(default)]
                 keeps_queue: bool,
             } -> KeysWritten::UpdateBackup
-                => { from: ROUTERS, level: RECOVERY_DEVICES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -146,38 +143,38 @@ pub mod list {
         pub enum ListCall in Call::List {
             /// To the owner of the user's slot: the conversations that count for the badge.
             Unread { user: UserId } -> ListReply::Unread { spans: Vec<UnreadSpan>, further: u64 }
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Previews { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Previews with `unread_visible` only.
             Counts { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Reactions(read: ReactionsRead) -> ListReply::Reactions(ReactionPage)
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Online { reader: Reader, users: Vec<UserId> } -> ListReply::Online(Vec<UserId>)
-                => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// A page of a group's bans, from the owner of the conversation's slot.
             Bans { read: MembersRead } -> ListReply::Bans(BanPage)
-                => { from: ROUTERS, level: BANS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// A page of all users. Like the list of conversations, it goes to the owner of the position's slot, which
             /// reads all stores.
             Users { from: DirectoryPosition, limit: u32 } -> ListReply::Users(DirectoryPage<ProfileRecord>)
-                => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Conversations { from: DirectoryPosition, limit: u32, of_type: Option<String> }
                 -> ListReply::Conversations(DirectoryPage<ListedConversation>)
-                => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             TeamUsers { from: DirectoryPosition, limit: u32, team: String } -> ListReply::Users(DirectoryPage<ProfileRecord>)
-                => { from: ROUTERS, level: TEAMS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             TeamConversations { from: DirectoryPosition, limit: u32, of_type: Option<String>, team: String }
                 -> ListReply::Conversations(DirectoryPage<ListedConversation>)
-                => { from: ROUTERS, level: TEAMS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// The labels of these conversations of one slot. Conversations that never existed are left out.
             Labels { slot: Slot, conversations: Vec<ConversationId> } -> ListReply::Labels(Vec<ConversationLabel>)
-                => { from: ROUTERS | WORKERS, level: TEAMS, rate: None, users: [] }
+                => { from: ROUTERS | WORKERS, rate: None, users: [] }
             /// The user's inbox rows for these conversations, in order and without missing ones. Sent to the owner of
             /// the user's slot.
             Rows { user: UserId, conversations: Vec<ConversationId> } -> ListReply::Rows(Vec<InboxRow>)
-                => { from: ROUTERS, level: SCREENS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -192,26 +189,26 @@ pub mod notify {
         pub enum NotifyCall in Call::Notify {
             /// The conversation's details for a notification's text. Sent to the owner of the conversation's slot.
             Heading { user: UserId, conversation: ConversationId } -> NotifyReply::Heading(ConversationHeading)
-                => { from: WORKERS, level: MOBILE, rate: None, users: [] }
+                => { from: WORKERS, rate: None, users: [] }
             /// The same as `ListCall::Unread`.
             Unread { user: UserId } -> ListReply::Unread { spans: Vec<UnreadSpan>, further: u64 }
-                => { from: WORKERS, level: MOBILE, rate: None, users: [] }
+                => { from: WORKERS, rate: None, users: [] }
             Counts { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
-                => { from: WORKERS, level: MOBILE, rate: None, users: [] }
+                => { from: WORKERS, rate: None, users: [] }
             /// The devices for a withdrawal or a test.
             Targets { user: UserId } -> NotifyReply::Targets { devices: Vec<NotificationDevice>, connected: Vec<DeviceId> }
-                => { from: WORKERS, level: MOBILE, rate: None, users: [] }
+                => { from: WORKERS, rate: None, users: [] }
             /// Records push attempts. It is answered before the commit, and dropped under load.
             Record { user: UserId, attempts: Vec<PushAttempt> } -> NotifyReply::Recorded
-                => { from: WORKERS, level: MOBILE, rate: None, users: [] }
+                => { from: WORKERS, rate: None, users: [] }
             /// The user's recorded push attempts, for an export of their data.
             Attempts { user: UserId } -> NotifyReply::Attempts(Vec<PushAttempt>)
-                => { from: ROUTERS, level: MOBILE, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Explain { user: UserId } -> NotifyReply::Explained(PushExplanation)
-                => { from: OPERATORS, level: MOBILE, rate: None, users: [] }
+                => { from: OPERATORS, rate: None, users: [] }
             /// The first message of the conversation whose notification is still to be sent.
             FirstPending { user: UserId, conversation: ConversationId } -> NotifyReply::FirstPending(Option<Seq>)
-                => { from: ROUTERS, level: IDLE_SESSIONS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -226,73 +223,60 @@ pub mod personal {
         pub enum PersonalCall in Call::Personal {
             /// To any node: the slots that it serves and that have a job to claim.
             Due -> PersonalReply::Due(Vec<Slot>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Asks any node for the users whose external ids it has erased recently.
             Erased -> PersonalReply::Erased(Vec<ListedErasure>)
-                => { from: ROUTERS | WORKERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS | WORKERS, rate: None, users: [] }
             /// Starts a job, unless one of this kind is running. Answers the job.
             Start { user: UserId, kind: PersonalJobKind } -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS | OPERATORS, level: SAFETY, rate: None, users: [] }
-            Job { user: UserId, kind: PersonalJobKind } -> PersonalReply::Jobs(Vec<PersonalJob>) => {
-                from: ROUTERS | OPERATORS,
-                level: if *kind == PersonalJobKind::Merge { MERGES } else { SAFETY },
-                rate: None,
-                users: [],
-            }
+                => { from: ROUTERS | OPERATORS, rate: None, users: [] }
+            Job { user: UserId, kind: PersonalJobKind } -> PersonalReply::Jobs(Vec<PersonalJob>)
+                => { from: ROUTERS | OPERATORS, rate: None, users: [] }
             /// A page of the slot's erasures, by user.
             Erasures { slot: Slot, after: Option<UserId> } -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS | OPERATORS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS | OPERATORS, rate: None, users: [] }
             /// Leases a job that is due. `lease` is a random number.
             Claim { slot: Slot, lease: i64 } -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Saves a job's progress and returns the job, or nothing if another router holds the lease.
             Save { user: UserId, kind: PersonalJobKind, lease: i64, progress: Open<JobProgress>, next: AfterSave }
                 -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Restarts the erasures that the stores may have lost, wholly or in part.
             Repeat { slot: Slot, erasures: Vec<ListedErasure>, lost_at_ms: i64 } -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Looks through a page of the slot's conversations for those that concern the user.
             Conversations { slot: Slot, user: UserId, after: Option<ConversationId> }
                 -> PersonalReply::Conversations { found: Vec<Involvement>, next: Option<ConversationId> }
-                => { from: ROUTERS | NODES, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS | NODES, rate: None, users: [] }
             /// Looks through a stretch of the log for the user's own events.
             Events { conversation: ConversationId, user: UserId, after: Seq }
                 -> PersonalReply::Events { events: Vec<EventRecord>, up_to: Seq, has_more: bool }
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Some of the user's reports and held messages, by id. None are left if the answer is empty.
             Reports { user: UserId, after: Option<ReportId> } -> PersonalReply::Reports(Vec<ReportRecord>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Replaces the profile by an empty and disabled one, which ends the user's sessions.
             EraseProfile { user: UserId } -> CallReply::SetProfile(ProfileRecord)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            EraseRows { user: UserId, rows: ErasedRows } -> PersonalReply::Removed(BTreeMap<String, u64>) => {
-                from: ROUTERS,
-                level: match rows {
-                    ErasedRows::Copies { .. } => crate::level::TURNS,
-                    ErasedRows::Evidence { .. } => crate::level::ANSWERS,
-                    ErasedRows::Setting { .. } => ON_BEHALF,
-                    _ => SAFETY,
-                },
-                rate: None,
-                users: [],
-            }
+                => { from: ROUTERS, rate: None, users: [] }
+            EraseRows { user: UserId, rows: ErasedRows } -> PersonalReply::Removed(BTreeMap<String, u64>)
+                => { from: ROUTERS, rate: None, users: [] }
             /// Starts a merge, unless it is running. Answers the job.
             StartMerge { user: UserId, into: UserId } -> PersonalReply::Jobs(Vec<PersonalJob>)
-                => { from: ROUTERS | OPERATORS, level: MERGES, rate: None, users: [] }
+                => { from: ROUTERS | OPERATORS, rate: None, users: [] }
             MergeProfile { user: UserId, change: MergedProfile } -> CallReply::SetProfile(ProfileRecord)
-                => { from: ROUTERS, level: MERGES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// The present members of a direct conversation, even if it has only a block.
             Parties { conversation: ConversationId } -> PersonalReply::Parties(Vec<Party>)
-                => { from: ROUTERS, level: MERGES, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Like `Events`, but finds the updates of the settings, by any user.
             Updates { conversation: ConversationId, after: Seq }
                 -> PersonalReply::Events { events: Vec<EventRecord>, up_to: Seq, has_more: bool }
-                => { from: ROUTERS, level: ON_BEHALF, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Like `Events`, but finds the events that may carry an agent's answer.
             AnswerEvents { conversation: ConversationId, after: Seq }
                 -> PersonalReply::Events { events: Vec<EventRecord>, up_to: Seq, has_more: bool }
-                => { from: ROUTERS, level: crate::level::TURNS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -303,37 +287,37 @@ pub mod processes {
     family_answers!(CallReply::Processes(Box<ProcessReply>));
 
     calls! {
-        /// Calls about processes, which any node answers. Callers check that the cluster has level 11.
+        /// Calls about processes, which any node answers.
         pub enum ProcessCall in Call::Processes {
             /// A process reports itself to every node, when it connects and once a minute.
             Report(report: ProcessReport) -> ProcessReply::Report
-                => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS | NODES | WORKERS, rate: None, users: [] }
             /// In response to `Notice::Check`.
             Findings(checks: Vec<Check> as Findings) -> ProcessReply::Report
-                => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS | WORKERS, rate: None, users: [] }
             /// Where the other routers are.
             Routers -> ProcessReply::Routers(Vec<(RouterId, String)>)
-                => { from: ROUTERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Check(scope: CheckScope) -> ProcessReply::Checks(Vec<Check>)
-                => { from: OPERATORS | NODES, level: ANY, rate: None, users: [] }
+                => { from: OPERATORS | NODES, rate: None, users: [] }
             /// Checks a store that is about to be added or to get another address.
             CheckLocation { store: StoreId, location: StoreLocation } -> ProcessReply::Checks(Vec<Check>)
-                => { from: OPERATORS, level: ANY, rate: None, users: [] }
-            /// In response to `Notice::Describe`. This call and the following ones need level 12.
+                => { from: OPERATORS, rate: None, users: [] }
+            /// In response to `Notice::Describe`.
             Facts(facts: ProcessFacts) -> ProcessReply::Report
-                => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
+                => { from: ROUTERS | WORKERS, rate: None, users: [] }
             /// Describes the node itself, and if asked the routers and workers that are connected to it.
             Describe { with_others: bool } -> ProcessReply::Processes(Vec<ProcessEntry>)
-                => { from: OPERATORS | NODES, level: ANY, rate: None, users: [] }
+                => { from: OPERATORS | NODES, rate: None, users: [] }
             /// The map with which these nodes can continue without the others. Changes nothing.
             PlanRecovery { survivors: BTreeSet<NodeId> } -> ProcessReply::Map(Box<ShardMap>)
-                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+                => { from: OPERATORS, rate: None, users: [] }
             /// Replaces the node's Raft state. It is harmless to repeat.
             Recover(state: Box<RecoveredState>) -> ProcessReply::Report
-                => { from: OPERATORS, level: ANY, rate: None, users: [] }
-            /// The findings of the routine checks. The node must support level 18.
+                => { from: OPERATORS, rate: None, users: [] }
+            /// The findings of the routine checks.
             Monitor -> ProcessReply::Monitor(crate::cluster::MonitorState)
-                => { from: NODES, level: ANY, rate: None, users: [] }
+                => { from: NODES, rate: None, users: [] }
         }
     }
 }
@@ -352,24 +336,24 @@ pub mod reports {
             /// Refused with `NotFound` for a sender who is no member, `Conflict` for another payload under the same
             /// `temp_id`, and `LimitReached` while too many of the sender's messages wait.
             Hold { append: Append, rule: String } -> ReportReply::Summary(ReportSummary)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: append.mapped_users(None) }
+                => { from: ROUTERS, rate: None, users: append.mapped_users(None) }
             List(read: ReportsRead) -> ReportReply::Page { reports: Vec<ReportSummary>, has_more: bool }
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Get(report: ReportId as Get) -> ReportReply::Report(ReportRecord)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Refused with `NoChange` if the report has another outcome already.
             Resolve(resolve: Resolve) -> ReportReply::Summary(ReportSummary)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Starts deleting a user's messages in bulk. The answer comes once the removal is certain to be carried
             /// out, not when it has finished.
             Remove(remove: Remove) -> ReportReply::Removal(Removal)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [remove.user] }
+                => { from: ROUTERS, rate: None, users: [remove.user] }
             /// A user's newest removals.
             Removals(user: UserId as Removals) -> ReportReply::Removals(Vec<Removal>)
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Lists a user's messages in a conversation, for the node that carries out a removal.
             Written(read: WrittenRead) -> ReportReply::Written(WrittenPage)
-                => { from: NODES, level: SAFETY, rate: None, users: [] }
+                => { from: NODES, rate: None, users: [] }
         }
     }
 }
@@ -384,10 +368,10 @@ pub mod retention {
         pub enum RetentionCall in Call::Retention {
             /// Answered by `ReleasedFiles` or `StillLooking`.
             ReleasedFiles -> RetentionReply
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Lets the node stop tracking these files: each was deleted from the bucket, or is still in use.
             SettleFiles(files: Vec<ReleasedFile> as SettleFiles) -> RetentionReply::SettleFiles
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }
@@ -401,29 +385,29 @@ pub mod rooms {
         /// Calls to the owner of a room's slot. A group without an audience is not found.
         pub enum RoomCall in Call::Rooms {
             Rules { room: ConversationId } -> RoomReply::Rules(RoomRules)
-                => { from: ROUTERS | NODES, level: ROOMS, rate: None, users: [] }
+                => { from: ROUTERS | NODES, rate: None, users: [] }
             /// The newest messages, and rules that are no older than those.
             Page { room: ConversationId } -> RoomReply::Page { rules: RoomRules, page: HistoryEvents }
-                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// Asks for [`Notice::Room`]. It is answered from memory.
             Subscribe { rooms: Vec<RoomSubscription> } -> RoomReply::Subscribed(Vec<Option<RoomTotals>>)
-                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Follow(change: FollowChange) -> RoomReply::LeftOut(Vec<UserId>) => {
-                from: ROUTERS | NODES, level: ROOMS, rate: None,
+                from: ROUTERS | NODES, rate: None,
                 users: change.people.iter().filter(|_| change.action == FollowAction::Add).map(|it| it.id)
             }
             /// In order of their ids.
             Followers { room: ConversationId, after: Option<UserId>, limit: u32 } -> RoomReply::Followers(Vec<UserId>)
-                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             /// The room's rules. Its list of bans is limited to these ids.
             RulesFor { room: ConversationId, ids: Vec<UserId> } -> RoomReply::Rules(RoomRules)
-                => { from: ROUTERS | NODES, level: COUNTS, rate: None, users: [] }
+                => { from: ROUTERS | NODES, rate: None, users: [] }
             /// The messages at these positions, except deleted ones. If not all fit in a room's page, the last position
             /// has priority.
             Messages { room: ConversationId, seqs: Vec<Seq> } -> RoomReply::Messages(HistoryEvents)
-                => { from: ROUTERS, level: COUNTS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
             Votes { room: ConversationId, polls: Vec<Seq>, users: Vec<UserId> } -> RoomReply::Votes(Vec<Vote>)
-                => { from: ROUTERS, level: COUNTS, rate: None, users: [] }
+                => { from: ROUTERS, rate: None, users: [] }
         }
     }
 }

@@ -66,13 +66,14 @@ macro_rules! calls {
 /// calls, it asks the wrapped call.
 macro_rules! rule {
     ($method:ident family $call:ident) => { $call.$method() };
-    ($method:ident { from: $from:expr, level: $level:expr, rate: $rate:expr, users: $users:expr $(,)? } $($call:ident)?) => {
-        rule!(@$method $from, $level, $rate, $users)
+    (callers { from: $from:expr, $($rest:tt)* } $($call:ident)?) => { $from };
+    (level { from: $from:expr, level: $level:expr, $($rest:tt)* } $($call:ident)?) => { $level };
+    (level $rules:tt $($call:ident)?) => { Level::ZERO };
+    ($method:ident { from: $from:expr, $(level: $level:expr,)? rate: $rate:expr, users: $users:expr $(,)? } $($call:ident)?) => {
+        rule!(@$method $rate, $users)
     };
-    (@callers $from:expr, $level:expr, $rate:expr, $users:expr) => { $from };
-    (@level $from:expr, $level:expr, $rate:expr, $users:expr) => { $level };
-    (@rate $from:expr, $level:expr, $rate:expr, $users:expr) => { $rate };
-    (@mapped_users $from:expr, $level:expr, $rate:expr, $users:expr) => { mapped($users) };
+    (@rate $rate:expr, $users:expr) => { $rate };
+    (@mapped_users $rate:expr, $users:expr) => { mapped($users) };
 }
 
 /// Generates the code that differs between the two kinds of table. For `Call` itself, that is `CallKind` with each

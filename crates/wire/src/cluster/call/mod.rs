@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! Strangers(read: StrangersRead) -> CallReply::Strangers(Vec<UserId>) as "strangers"
-//!     => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+//!     => { from: ROUTERS, rate: None, users: [] }
 //! ```
 //!
 //! | part | meaning |
@@ -14,7 +14,7 @@
 //! | `-> CallReply::Strangers(..)` | the variant that answers it. The caller gets its content, without its `Box`; several fields are a tuple. An enum without a variant is passed on whole |
 //! | `as "strangers"` | its name in metrics and logs. The calls of a family share one |
 //! | `from` | the [`Callers`] that a node takes it from |
-//! | `level` | the cluster level below which routers and workers hold it back. Nodes and `tertuliactl` check the level themselves, so their calls have `ANY`, as have those of the first release |
+//! | `level` | optional, after `from`: [`LEVEL`](super::LEVEL) for what is new in this release. Routers and workers hold the call back below it. Nodes and `tertuliactl` check the level themselves |
 //! | `rate` | the [rate limit](rate::Rate) that a router counts it against |
 //! | `users` | the users whose ids it can bring into a store for the first time. If such an id is not a ULID, its text is stored first |
 
@@ -25,13 +25,8 @@ mod families;
 pub mod rate;
 mod table;
 
-use tertulia_shard_map::Level;
-
 pub use self::{callers::Callers, families::*, table::*};
 use super::CallReply;
-
-/// The level of a call that is never held back.
-const ANY: Level = Level::ZERO;
 
 /// A call, as a type that knows its answer.
 pub trait Request: Sized + Send + 'static {

@@ -7,7 +7,7 @@ use tertulia_shard_map::{
 };
 
 use super::{
-    ANY, ReplyFamily, Request, UnexpectedReply,
+    ReplyFamily, Request, UnexpectedReply,
     callers::*,
     rate::{self, Rate, account, reads, reads_of},
 };
@@ -21,182 +21,170 @@ use crate::{
 calls! {
     /// A request. Each is answered once, as its row says or by [`CallReply::Refused`].
     pub enum Call {
-        /// Proves that the peer accepted our certificate; the first call to a peer before version 3.
-        Ping -> CallReply::Ping as "ping"
-            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
         /// An openraft RPC, opaque here.
         Raft(request: Bytes as Raft) -> CallReply::Raft(Bytes) as "raft"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// Sends the current map, and from then on a `Notice::Map` at each change, on this connection.
         WatchMap { have: MapVersion } -> CallReply::WatchMap(Option<Box<ShardMap>>) as "watch_map"
-            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+            => { from: EVERYBODY, rate: None, users: [] }
         /// Asks the Raft leader to apply a change.
         Propose(change: Box<Change>) -> CallReply::Propose { version: MapVersion } as "propose"
-            => { from: proposers(change), level: ANY, rate: None, users: [] }
+            => { from: proposers(change), rate: None, users: [] }
         /// Asks the Raft leader to change who takes part in Raft.
         ChangeMembership(change: MembershipChange) -> CallReply::ChangeMembership as "change_membership"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: OPERATORS, rate: None, users: [] }
         /// Makes a new cluster of the configured nodes and stores, once.
         Initialise -> CallReply::Initialise { cluster: ClusterId } as "initialise"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
-        /// Initialises a cluster from the stores of one that lost its nodes. Since level 1.
+            => { from: OPERATORS, rate: None, users: [] }
+        /// Initialises a cluster from the stores of one that lost its nodes.
         Adopt -> CallReply::Initialise { cluster: ClusterId } as "adopt"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: OPERATORS, rate: None, users: [] }
         Status -> CallReply::Status(Box<NodeStatus>) as "status"
-            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+            => { from: EVERYBODY, rate: None, users: [] }
         /// The node's load. Other nodes request it for their consoles.
         Load -> CallReply::Load(Box<NodeLoad>) as "load"
-            => { from: NODES | OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: NODES | OPERATORS, rate: None, users: [] }
         /// The progress of moves. To the Raft leader, which drives them.
         Moves -> CallReply::Moves(Vec<MoveProgress>) as "moves"
-            => { from: NODES | OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: NODES | OPERATORS, rate: None, users: [] }
 
         // To the owner of the conversation's slot. Nodes append scheduled messages, and gather the evidence of reports.
         Append(append: Box<Append>) -> CallReply::Append(Appended) as "append" => {
             from: ROUTERS | NODES,
-            level: append.action.level().max(append.facts.get().map_or(ANY, |it| it.level)),
+            level: append.level(),
             rate: rate::of_append(append),
             users: append.mapped_users(None),
         }
         Mark(mark: Mark) -> CallReply::Mark(Marked) as "mark"
-            => { from: ROUTERS, level: if mark.cleared.get() > 0 { APP_RULES } else { ANY }, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         Block(block: Block) -> CallReply::Block as "block" => {
             from: ROUTERS,
-            level: ANY,
             rate: account(block.user),
             // Unblocking stores no new id, and must not fail for an unknown one.
             users: [block.user, if block.change == BlockChange::Block { block.peer } else { block.user }]
         }
         Conversation(read: ConversationRead) -> CallReply::Conversation(ConversationRecord) as "conversation"
-            => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
+            => { from: ROUTERS | NODES, rate: reads_of(read.reader), users: [] }
         Members(read: MembersRead) -> CallReply::Members(MembersPage) as "members"
-            => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
+            => { from: ROUTERS | NODES, rate: reads_of(read.reader), users: [] }
         /// Answered at once. Delivery is best effort.
         Typing(typing: Typing) -> CallReply::Typing as "typing"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         /// Reads events for a client, or for a mailbox that has missed some.
         History(read: HistoryRead) -> CallReply::History(HistoryEvents) as "history"
-            => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: reads_of(read.reader), users: [] }
+            => { from: ROUTERS | NODES | WORKERS, rate: reads_of(read.reader), users: [] }
         /// Reads events of several conversations in one slot.
         HistoryBatch(read: HistoryBatchRead) -> CallReply::HistoryBatch(Vec<HistoryOf>) as "history_batch"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
 
         // Attaches a session to its user's mailbox, on the owner of the user's slot.
         Attach(attach: Attach) -> CallReply::Attach(Attached) as "attach"
-            => { from: ROUTERS, level: ANY, rate: None, users: [attach.user] }
+            => { from: ROUTERS, rate: None, users: [attach.user] }
         Detach { user: UserId, session: SessionId } -> CallReply::Detach as "detach"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         Sync(read: SyncRead) -> CallReply::Sync(SyncRows) as "sync"
-            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
+            => { from: ROUTERS, rate: reads(read.user), users: [] }
         /// The conversation list in order of the newest event.
         Inbox(read: InboxRead) -> CallReply::Inbox(InboxRows) as "inbox"
-            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
+            => { from: ROUTERS, rate: reads(read.user), users: [] }
         Blocks(read: BlocksRead) -> CallReply::Blocks(BlocksPage) as "blocks"
-            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
-        /// The profiles of these users. They must all be in `slot` or, from level 19 on, in slots of the same node and store.
+            => { from: ROUTERS, rate: reads(read.user), users: [] }
+        /// The profiles of these users. They must all be in `slot`, or in slots of the same node and store.
         /// The same holds for the other calls that name a slot and its users.
         Profiles { slot: Slot, users: Vec<UserId> } -> CallReply::Profiles(Vec<ProfileRecord>) as "profiles"
-            => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS | NODES | WORKERS, rate: None, users: [] }
         SetProfile(change: SetProfile) -> CallReply::SetProfile(ProfileRecord) as "set_profile" => {
             from: ROUTERS,
-            level: change.fields.get().map_or(ANY, |it| it.level()),
+            level: change.fields.get().map_or(Level::ZERO, |it| it.level()),
             rate: account(change.user),
             users: [change.user],
         }
         WatchPresence(watch: WatchPresence) -> CallReply::WatchPresence(Vec<Presence>) as "watch_presence"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         UnwatchPresence(unwatch: UnwatchPresence) -> CallReply::UnwatchPresence as "unwatch_presence"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         /// The devices of a user that are pushed to.
         Devices { user: UserId } -> CallReply::Devices(Vec<DeviceRecord>) as "devices"
-            => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
+            => { from: ROUTERS | WORKERS, rate: None, users: [] }
         /// Workers only deactivate a device that they find gone.
-        ChangeDevice(change: DeviceChange) -> CallReply::ChangeDevice(DeviceId) as "change_device" => {
-            from: ROUTERS | WORKERS,
-            level: if matches!(&change.change, DeviceWork::Register(new) if !new.options.is_empty()) { MOBILE } else { ANY },
-            rate: account(change.user),
-            users: [],
-        }
+        ChangeDevice(change: DeviceChange) -> CallReply::ChangeDevice(DeviceId) as "change_device"
+            => { from: ROUTERS | WORKERS, rate: account(change.user), users: [] }
         NotificationSettings { user: UserId }
             -> CallReply::NotificationSettings(cluster::NotificationSettings) as "notification_settings"
-            => { from: ROUTERS, level: ANY, rate: None, users: [] }
-        SetNotifications(change: SetNotifications) -> CallReply::SetNotifications as "set_notifications" => {
-            from: ROUTERS,
-            level: if change.preferences.is_empty() { ANY } else { MOBILE },
-            rate: account(change.user),
-            users: [],
-        }
+            => { from: ROUTERS, rate: None, users: [] }
+        SetNotifications(change: SetNotifications) -> CallReply::SetNotifications as "set_notifications"
+            => { from: ROUTERS, rate: account(change.user), users: [] }
         Notification(read: NotificationRead) -> CallReply::Notification(Notification) as "notification"
-            => { from: WORKERS, level: ANY, rate: None, users: [] }
+            => { from: WORKERS, rate: None, users: [] }
         ReadKeys(read: KeysRead) as "read_keys" => family
         WriteKeys(write: Box<KeysWrite>) as "write_keys" => family
 
         // Between nodes.
         /// From a conversation slot's owner to the owners of its members' slots.
         Deliver(deliver: Deliver) -> CallReply::Deliver(Vec<StreamResult>) as "deliver"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// Delivers a typing indicator along the same path as `Deliver`, best effort.
         DeliverTyping(typing: DeliverTyping) -> CallReply::DeliverTyping as "deliver_typing"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// Requests announcements of new events for the next [`INTEREST_MS`]. From nodes with attached members to the owner
         /// of large conversations, all of which must be in that owner's slots.
         Interest(ids: Vec<ConversationId> as Interest) -> CallReply::Interest(Vec<Option<Head>>) as "interest"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// Announces new events of large groups to subscribed nodes, best effort. A node detects a missed event by its
         /// `seq`, at the latest when it renews its `Interest`.
         Announce(events: Vec<Announcement> as Announce) -> CallReply::Announce as "announce"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// The newest event of each conversation. The called node must own their slots.
         Heads(ids: Vec<ConversationId> as Heads) -> CallReply::Heads(Vec<Option<Head>>) as "heads"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         /// Reports that a node is alive, and whether it is stopping. Every node sends it to all voters, on the Raft
         /// connection.
         Heartbeat {
             is_stopping: bool,
-            /// The stores that the sender cannot reach; `None` until it knows. Since version 3.
+            /// The stores that the sender cannot reach; `None` until it knows.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             stores_away: Option<Vec<StoreId>>,
         } -> CallReply::Heartbeat as "heartbeat"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
 
         /// The first call on every connection. A process that is too old for the cluster is cut off instead of answered.
         Introduce(introduction: Introduction) -> CallReply::Introduce as "introduce"
-            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+            => { from: EVERYBODY, rate: None, users: [] }
 
         // To the owner of the conversation's slot.
         Thread(read: ThreadRead) -> CallReply::Thread(HistoryEvents) as "thread"
-            => { from: ROUTERS | NODES, level: OPEN_FIELDS, rate: reads_of(read.history.reader), users: [] }
+            => { from: ROUTERS | NODES, rate: reads_of(read.history.reader), users: [] }
         Threads(read: ThreadsRead) -> CallReply::Threads(Vec<ThreadRecord>) as "threads"
-            => { from: ROUTERS, level: OPEN_FIELDS, rate: reads(read.user), users: [] }
+            => { from: ROUTERS, rate: reads(read.user), users: [] }
         /// Whether the user has created any event in the conversation.
         HasWritten { conversation: ConversationId, user: UserId } -> CallReply::HasWritten(bool) as "has_written"
-            => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
 
         // To the owner of the user's slot.
         /// Counts against the rate limit of reads, because drafts change about as often as pages are read.
         Keep(keep: Box<Keep>) -> CallReply::Keep(Open<Kept>) as "keep" => {
             from: ROUTERS,
-            level: keep.level(),
+            level: keep.change.get().map_or(Level::ZERO, |it| it.level()),
             rate: reads(keep.user),
             users: [],
         }
         WhoAdds(read: WhoAddsRead) -> CallReply::WhoAdds(Vec<WhoAdds>) as "who_adds"
-            => { from: ROUTERS | NODES, level: OPEN_FIELDS, rate: None, users: [] }
+            => { from: ROUTERS | NODES, rate: None, users: [] }
         ChangeSchedule(change: Box<ScheduleChange>) -> CallReply::ChangeSchedule as "change_schedule" => {
             from: ROUTERS,
-            level: scheduled(change).and_then(|it| it.facts.get()).map_or(ANY, |it| it.level).max(OPEN_FIELDS),
+            level: scheduled(change).map_or(Level::ZERO, Append::level),
             rate: rate::of_schedule(change),
             users: scheduled(change).map(|it| it.mapped_users(None)).unwrap_or_default(),
         }
         Schedule { user: UserId, conversation: Option<ConversationId> }
             -> CallReply::Schedule(Vec<ScheduledAppend>) as "schedule"
-            => { from: ROUTERS, level: OPEN_FIELDS, rate: reads(*user), users: [] }
+            => { from: ROUTERS, rate: reads(*user), users: [] }
         /// A client's command, passed on whole. A sign-out lists its user in `users`, because it creates the profile of
         /// a user who has never signed in.
         Relay {
             user: UserId,
             command: FramedCommand,
-            /// Set only for commands of level 4 and above.
+            /// The previous release omits it for searches.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             origin: Option<Box<RelayOrigin>>,
         } -> CallReply::Relay(FramedReply) as "relay" => {
@@ -214,48 +202,47 @@ calls! {
             blocker: Option<UserId>,
         } -> CallReply::StoreUserTexts as "store_user_texts" => {
             from: ROUTERS | WORKERS | OPERATORS,
-            level: if blocker.is_some() { GUESTS } else { APP_USERS },
             rate: None,
             users: []
         }
         /// The original text of these users' external ids, in any order.
         UserTexts { slot: Slot, users: Vec<UserId> } -> CallReply::UserTexts(Vec<String>) as "user_texts"
-            => { from: ROUTERS | WORKERS | OPERATORS, level: APP_USERS, rate: None, users: [] }
+            => { from: ROUTERS | WORKERS | OPERATORS, rate: None, users: [] }
 
-        /// Imports history into a slot. Since level 4.
+        /// Imports history into a slot.
         Import(import: Box<Import>) -> CallReply::Import(Vec<ImportOutcome>) as "import"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
-        /// Imports a profile into its user's slot. Since level 4.
+            => { from: OPERATORS, rate: None, users: [] }
+        /// Imports a profile into its user's slot.
         ImportProfile(profile: Box<ImportProfile>) -> CallReply::SetProfile(ProfileRecord) as "import_profile"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: OPERATORS, rate: None, users: [] }
         Audit(call: Box<AuditCall>) as "audit" => family
         Reports(call: Box<ReportCall>) as "reports" => family
         Retention(call: RetentionCall) as "retention" => family
         Personal(call: Box<PersonalCall>) as "personal" => family
         /// Imposes or lifts a sanction, on the owner of the user's slot.
         Sanction(change: Box<SanctionChange>) -> CallReply::SetProfile(ProfileRecord) as "sanction"
-            => { from: ROUTERS, level: SAFETY, rate: None, users: [change.user] }
+            => { from: ROUTERS, rate: None, users: [change.user] }
         CheckUnread(check: UnreadCheck) -> CallReply::CheckUnread(StillUnread) as "check_unread"
-            => { from: WORKERS, level: APP_RULES, rate: None, users: [] }
+            => { from: WORKERS, rate: None, users: [] }
         Strangers(read: StrangersRead) -> CallReply::Strangers(Vec<UserId>) as "strangers"
-            => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+            => { from: ROUTERS, rate: None, users: [] }
         List(call: Box<ListCall>) as "list" => family
         /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, `Writer`, or a list of streams.
         Live(live: Box<LiveCall>) -> CallReply as "live"
-            => { from: ROUTERS, level: live.action.level(), rate: rate::of_live(live), users: [live.user] }
-        /// Like `DeliverTyping`. Since level 8.
+            => { from: ROUTERS, rate: rate::of_live(live), users: [live.user] }
+        /// Like `DeliverTyping`.
         DeliverLive(live: Box<DeliverLive>) -> CallReply::Live as "deliver_live"
-            => { from: NODES, level: ANY, rate: None, users: [] }
+            => { from: NODES, rate: None, users: [] }
         Feed(call: Box<FeedCall>) as "feed" => family
         Notify(call: Box<NotifyCall>) as "notify" => family
         Processes(call: Box<ProcessCall>) as "processes" => family
-        /// Makes a new cluster of the called node alone, which others then join. Since level 11.
+        /// Makes a new cluster of the called node alone, which others then join.
         Found(founding: Box<Founding>) -> CallReply::Initialise { cluster: ClusterId } as "found"
-            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            => { from: OPERATORS, rate: None, users: [] }
         Rooms(call: Box<RoomCall>) as "rooms" => family
         /// To the owner of the user's slot.
         Grant(change: Box<GrantChange>) -> CallReply::SetProfile(ProfileRecord) as "grant"
-            => { from: ROUTERS, level: ROOMS, rate: None, users: [change.user] }
+            => { from: ROUTERS, rate: None, users: [change.user] }
     }
 }
 

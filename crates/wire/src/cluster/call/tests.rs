@@ -29,5 +29,5 @@ fn the_answer_to_another_call_is_an_error() {
     assert_eq!(personal::Erased::read_answer(due.clone()), Err(UnexpectedReply));
     assert_eq!(Detach::read_answer(due), Err(UnexpectedReply));
     assert_eq!(Heads::read_answer(CallReply::Interest(vec![])), Err(UnexpectedReply));
-    assert_eq!(Ping::read_answer(CallReply::Refused(Refusal::Internal)), Err(UnexpectedReply));
+    assert_eq!(Detach::read_answer(CallReply::Refused(Refusal::Internal)), Err(UnexpectedReply));
 }

@@ -15,7 +15,7 @@ use crate::{
     cluster::{
         Action, Append, Authority, Call, CallReply, ConversationView, CrowdBatch, Deliver, DeliverEntry, DeliverEvent,
         DeliverStream, Delivery, GroupSize, Membership, Notice, PushBatch, PushItem, PushTarget, Recipient, Refusal,
-        SessionGroup, Version,
+        SessionGroup,
     },
 };
 
@@ -149,20 +149,6 @@ proptest! {
     }
 
     #[test]
-    fn a_frame_downgraded_to_an_older_version_omits_newer_fields_and_round_trips(frame in frame()) {
-        for version in [Version::V1, Version::V2, Version::V3, Version::V4] {
-            let older = frame.for_version(version);
-            let received = decode_frame(&mut encoded(&older)).unwrap();
-            prop_assert_eq!(received.as_ref(), Some(&older));
-            prop_assert_eq!(&older.for_version(version), &older);
-            prop_assert!(encoded(&older).len() <= encoded(&frame).len());
-        }
-        prop_assert_eq!(&frame.for_version(Version::NEWEST), &frame);
-        let older = format!("{:?}", frame.for_version(Version::V3));
-        prop_assert!(!older.contains("received_at_ms: Some"), "{}", older);
-    }
-
-    #[test]
     fn decoding_random_bytes_never_panics(body in vec(any::<u8>(), 0..200)) {
         let mut input = BytesMut::new();
         input.put_u32(body.len() as u32);
@@ -191,14 +177,11 @@ proptest! {
 }
 
 #[test]
-fn every_call_and_answer_round_trips_in_versions_1_to_4() {
+fn every_call_and_answer_round_trips() {
     let frames = (samples::calls().into_iter().map(|call| Frame::Call { id: 1, trace: None, call }))
         .chain(samples::answers().into_iter().map(|answer| Frame::Answer { id: 2, answer }));
     for frame in frames {
-        for version in [Version::V1, Version::V2, Version::V3, Version::V4] {
-            let sent = frame.for_version(version);
-            assert_eq!(decode_frame(&mut encoded(&sent)).unwrap(), Some(sent), "{version:?}");
-        }
+        assert_eq!(decode_frame(&mut encoded(&frame)).unwrap(), Some(frame));
     }
 }
 
@@ -213,8 +196,8 @@ fn a_frame_above_the_limit_is_refused_by_its_length_alone() {
 
 #[test]
 fn a_frame_that_is_too_large_to_send_leaves_the_buffer_as_it_was() {
-    let ping = Frame::Call { id: 1, trace: None, call: Call::Ping };
-    let mut buffer = encoded(&ping);
+    let load = Frame::Call { id: 1, trace: None, call: Call::Load };
+    let mut buffer = encoded(&load);
     let before = buffer.clone();
     let large = Frame::Call { id: 2, trace: None, call: Call::Raft(vec![0; CLUSTER_FRAME_BYTES].into()) };
     assert_matches!(encode_frame(&large, &mut buffer), Err(CodecError::TooLarge { .. }));
@@ -223,7 +206,7 @@ fn a_frame_that_is_too_large_to_send_leaves_the_buffer_as_it_was() {
 
 #[test]
 fn bytes_after_the_end_of_a_frame_are_refused() {
-    let mut input = encoded(&Frame::Answer { id: 1, answer: CallReply::Ping });
+    let mut input = encoded(&Frame::Answer { id: 1, answer: CallReply::Detach });
     let longer = (input.len() - LENGTH_BYTES + 2) as u32;
     input[..LENGTH_BYTES].copy_from_slice(&longer.to_be_bytes());
     input.extend_from_slice(&[0xc0, 0xc0]);
@@ -272,7 +255,7 @@ fn an_unknown_frame_is_skipped_and_the_next_one_is_decoded() {
         let mut input = BytesMut::new();
         input.put_u32(body.len() as u32);
         input.extend_from_slice(&body);
-        let next = crate::cluster::Frame::Answer { id: 1, answer: CallReply::Ping };
+        let next = crate::cluster::Frame::Answer { id: 1, answer: CallReply::Detach };
         encode_frame(&next, &mut input).unwrap();
         assert_matches!(decode_frame(&mut input), Err(CodecError::Unknown(found)) if found == expected);
         assert_eq!(decode_frame(&mut input).unwrap(), Some(next));
@@ -280,17 +263,7 @@ fn an_unknown_frame_is_skipped_and_the_next_one_is_decoded() {
 }
 
 #[test]
-fn a_status_omits_levels_for_a_version_2_peer() {
-    let answers = samples::answers().into_iter();
-    let status = answers.map(|answer| Frame::Answer { id: 1, answer }).find(
-        |frame| matches!(frame, Frame::Answer { answer: CallReply::Status(status), .. } if status.levels.is_some()),
-    );
-    let older = status.unwrap().for_version(Version::V2);
-    assert_matches!(older, Frame::Answer { answer: CallReply::Status(status), .. } if status.levels.is_none());
-}
-
-#[test]
-fn frames_on_the_wire_are_what_they_were_in_version_1() {
+fn frames_on_the_wire_match_their_golden_bytes() {
     let hex = |frame: &Frame| encoded(frame).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     let id = 0x0193_5d6e_8f2a_7b3c_4d5e_6f70_8192_a3b4;
     let id_of_trace = TraceId::new(0x0af7_6519_16cd_43dd_8448_eb21_1c80_319c);
@@ -309,7 +282,7 @@ fn frames_on_the_wire_are_what_they_were_in_version_1() {
         })),
     };
     let golden = [
-        (Frame::Call { id: 0, trace: None, call: Call::Ping }, &["0000000e", "81a443616c6c9300c0a450696e67"][..]),
+        (Frame::Call { id: 0, trace: None, call: Call::Load }, &["0000000e", "81a443616c6c9300c0a44c6f6164"][..]),
         (
             append,
             &[
@@ -338,11 +311,10 @@ fn frames_on_the_wire_are_what_they_were_in_version_1() {
     ];
     for (frame, expected) in golden {
         assert_eq!(hex(&frame), expected.concat(), "{frame:?}");
-        assert_eq!(frame.for_version(Version::V1), frame);
     }
     let span = SpanId::new(0x00f0_67aa_0ba9_02b7);
     let sampled =
-        Frame::Call { id: 0, trace: id_of_trace.map(|id| Trace { span, ..Trace::from(id) }), call: Call::Ping };
-    let expected = ["00000027", "81a443616c6c9300c4180af7651916cd43dd8448eb211c80319c00f067aa0ba902b7a450696e67"];
-    assert_eq!(hex(&sampled), expected.concat(), "what version 2 adds");
+        Frame::Call { id: 0, trace: id_of_trace.map(|id| Trace { span, ..Trace::from(id) }), call: Call::Load };
+    let expected = ["00000027", "81a443616c6c9300c4180af7651916cd43dd8448eb211c80319c00f067aa0ba902b7a44c6f6164"];
+    assert_eq!(hex(&sampled), expected.concat(), "with a sampled trace");
 }

@@ -132,8 +132,7 @@ impl<'a> Processes<'a> {
             http_address: self.targets.address(name).map(str::to_owned),
             has_metrics: self.measured.get(&name).map(|_| measured.is_some()),
             not_ready: measured.map(|it| it.not_ready.clone()).unwrap_or_default(),
-            // Release 0.1.0 does not send its version when it connects, but its metrics have it.
-            version: introduced.and_then(|it| it.version.clone()).or_else(|| reading?.version.clone()),
+            version: introduced.map(|it| it.version.clone()).or_else(|| reading?.version.clone()),
             level: introduced.map(|it| it.level),
             started_ms: reading.and_then(|it| it.started_s).map(|seconds| (seconds * 1_000.0) as i64),
             memory_bytes: reading.and_then(|it| it.memory_bytes),

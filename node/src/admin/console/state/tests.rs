@@ -51,7 +51,7 @@ fn name(text: &str) -> PeerName {
     text.parse().unwrap()
 }
 
-/// Two scrapes, ten seconds apart. Router 1 is of the first release; router 2 has disconnected since.
+/// Two scrapes, ten seconds apart. Router 1 is of an earlier release; router 2 has disconnected since.
 fn measured() -> BTreeMap<PeerName, Option<Measured>> {
     let (mut windows, start) = (Windows::default(), Instant::now());
     for round in 0..2 {
@@ -76,12 +76,12 @@ fn measured() -> BTreeMap<PeerName, Option<Measured>> {
 
 /// The state when only node 1 answers, and has all the load.
 fn shown(map: Option<&ShardMap>) -> State {
-    let process = |name: &str, version: Option<&str>, level| ProcessLevel {
+    let process = |name: &str, version: &str, level| ProcessLevel {
         name: name.to_owned(),
-        version: version.map(str::to_owned),
+        version: version.to_owned(),
         level: Level::new(level),
     };
-    let processes = vec![process("node-1", Some("0.2.0"), 3), process("router-1", None, 0)];
+    let processes = vec![process("node-1", "0.2.0", 3), process("router-1", "0.1.0", 0)];
     let status = NodeStatus {
         node: NODE,
         cluster: None,

@@ -9,9 +9,7 @@ use tertulia_shard_map::{ConversationId, EventId, Slot, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, MessageBody, Open,
     client::{AnswerDelta, AnswerInfo, AnswerStatus, StreamDelta, is_blank},
-    cluster::{
-        ANSWERS, Action, AnswerWrite, Append, AppendFacts, Authority, LiveCall, Refusal, WriterState, erasure_temp_id,
-    },
+    cluster::{Action, AnswerWrite, Append, AppendFacts, Authority, LiveCall, Refusal, WriterState, erasure_temp_id},
     decode_message, encode_message,
     limits::{CONTENT_BYTES, PARTS_BYTES, STREAM_EXPIRES_MS, STREAMS_MAX},
 };
@@ -298,7 +296,7 @@ impl OpenAnswer {
             temp_id: self.temp_id.clone(),
             action: Action::Message { body: encode_message(&body) },
             facts: Open::new(AppendFacts {
-                level: ANSWERS,
+                level: body.level(),
                 thread,
                 on_behalf: self.sender != APP,
                 ..AppendFacts::default()

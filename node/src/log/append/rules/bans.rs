@@ -48,8 +48,7 @@ fn person(append: &Append, user: UserId) -> Option<&Person> {
 
 fn ids_of(append: &Append, user: UserId) -> impl Iterator<Item = UserId> {
     let named = person(append, user).into_iter().flat_map(Person::ids);
-    // A session sends its own user's former ids in `former_ids`. Below level 18, routers also put there the former ids
-    // of a user whose ban is being lifted.
+    // A session sends its own user's former ids in `former_ids`.
     let own = append.facts.get().into_iter().flat_map(|facts| &facts.former_ids);
     named.chain(own).copied().chain([user])
 }

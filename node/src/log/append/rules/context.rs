@@ -1,7 +1,7 @@
 //! What a rule may look at and change, and what it decides.
 
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::{ConversationId, Epoch, EventId, Level, Slot};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot};
 use tertulia_wire::cluster::{CallReply, DeliverLive, DeliverTyping, Refusal};
 
 use super::conversation::Conversation;
@@ -60,7 +60,6 @@ pub struct CommandContext<'a, 'm> {
     pub at_ms: i64,
     pub fanout_limit: u64,
     pub config: ConversationsConfig,
-    pub level: Level,
     pub owned: &'a mut OwnedSlot,
 }
 

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     EventKind, Open, Role,
-    cluster::{Action, Append, GUESTS, Refusal},
+    cluster::{Action, Append, Refusal},
 };
 
 use super::{
@@ -40,8 +40,8 @@ pub fn new_owner(
     let mut staying = by_seniority(context)?;
     staying.retain(|it| gone.iter().all(|(user, _)| *user != it.user));
     let Some(senior) = staying.first().filter(|it| it.role != Role::Owner) else { return Ok(NewOwner::NotNeeded) };
-    // An import repeats what has happened, and older routers cannot look members up.
-    if !teams::can_have_guests(context) || append.is_imported() || context.level < GUESTS {
+    // An import repeats what has happened.
+    if !teams::can_have_guests(context) || append.is_imported() {
         return Ok(NewOwner::Member(*senior));
     }
     for (place, candidate) in staying.iter().enumerate() {

@@ -6,7 +6,7 @@
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
     EventKind, Open, ReactionBody, ReactionChange, Target,
-    cluster::{Action, Append, AppendFacts, Authority, COUNTS, Refusal, Treatment, Withdrawal, server_temp_id},
+    cluster::{Action, Append, AppendFacts, Authority, Refusal, Treatment, Withdrawal, server_temp_id},
     encode_reaction,
     limits::{REACTIONS_PER_MESSAGE_MAX, REACTIONS_PER_USER_MAX},
     poll::{CLOSING, is_vote},
@@ -72,7 +72,7 @@ pub fn other_voters(append: &Append, emoji: &str) -> impl Iterator<Item = UserId
 pub fn votes(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::React { message, emoji, .. } = &append.action else { return false };
     let message = context.details.target(context.id, *message);
-    context.level >= COUNTS && message.is_some_and(|it| Meaning::of(it, emoji, false) == Meaning::Vote)
+    message.is_some_and(|it| Meaning::of(it, emoji, false) == Meaning::Vote)
 }
 
 /// Commits the events that must precede the reaction's event, and returns the reaction's event. A shadowed reaction
@@ -84,13 +84,11 @@ pub fn decide(
     is_shadowed: bool,
 ) -> Result<NewEvent, Refusal> {
     allow_moderator(context, append, id)?;
-    let has_polls = context.level >= COUNTS;
     let moderates = context.conversation.allows(append, Act::Moderate);
     let is_allowed = append.authority == Authority::App
         || context.conversation.settings.get().is_none_or(|it| it.reactions.include(emoji, &it.reaction_list));
     let rule = context.conversation.settings.get().map(|it| it.reactions);
     let message = target(context, append, id)?;
-    message.poll.take_if(|_| !has_polls);
     let reaction = Reaction { user: append.sender, emoji: message.spelling(append.sender, emoji), change };
     let meaning = Meaning::of(message, emoji, append.is_imported());
     let breaks_rules = match check_poll(message, append, &reaction, (meaning, moderates)) {
@@ -121,11 +119,11 @@ pub fn decide(
     write(context, id, &reaction, meaning)
 }
 
-/// Every edit voids a poll's votes, also for clients up to 0.5. So it is refused where that would come as a surprise, or where
+/// Every edit voids a poll's votes. So it is refused where that would come as a surprise, or where
 /// readers would disagree on the votes.
 pub fn allow_edit(context: &mut CommandContext<'_, '_>, append: &Append, edit: &NewEvent) -> Result<(), Refusal> {
-    let has_rules = context.level >= COUNTS && !append.is_imported();
-    let Some(message) = edit.target.filter(|_| has_rules).and_then(|it| context.details.target(context.id, it.id))
+    let Some(message) =
+        edit.target.filter(|_| !append.is_imported()).and_then(|it| context.details.target(context.id, it.id))
     else {
         return Ok(());
     };
@@ -271,7 +269,7 @@ fn write(
 /// Applies a reaction to the message, and returns its event.
 ///
 /// The stored counts are the poll's result (`has_result`) from its first vote on, until a vote's emoji arrives as a
-/// plain reaction, which bypasses the rules of polls. A poll with votes from before level 19 therefore has no stored
+/// plain reaction, which bypasses the rules of polls. A poll whose votes were stored as such therefore has no stored
 /// result, and clients count its votes from the log.
 fn apply(message: &mut TargetMessage, id: EventId, reaction: &Reaction, meaning: Meaning) -> NewEvent {
     let &Reaction { user, ref emoji, change } = reaction;

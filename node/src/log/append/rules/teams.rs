@@ -6,7 +6,7 @@
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{AudienceRight, ConversationSettings, RoomAudience, SettingsChange},
-    cluster::{Action, Append, Authority, GUESTS, Refusal},
+    cluster::{Action, Append, Authority, Refusal},
     teams::is_same_team,
 };
 
@@ -134,7 +134,7 @@ fn of_new(append: &Append) -> Option<String> {
 pub fn decide_first(context: &CommandContext<'_, '_>, append: &Append, change: &mut SettingsChange) {
     change.team = of_new(append);
     // Under `strict_teams`, only users who are declared to have no team get this far without one.
-    let is_clear = change.team.is_none() && context.config.has_strict_teams() && context.level >= GUESTS;
+    let is_clear = change.team.is_none() && context.config.has_strict_teams();
     change.teamless = given(append).find_map(|it| it.teamless).or(is_clear.then_some(true));
 }
 

@@ -7,7 +7,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, 
 use tertulia_wire::{
     Custom, EventKind, MessageBody, Open, ReactionChange,
     client::Link,
-    cluster::{Action, Append, AppendFacts, CallReply, MEDIA, Refusal},
+    cluster::{Action, Append, AppendFacts, CallReply, Refusal},
     decode_message, encode_message,
 };
 
@@ -200,7 +200,7 @@ fn a_retry_that_gains_a_link_preview_after_an_upgrade_is_still_a_duplicate() {
     let first = Append { action: Action::Message { body: encode_message(&text("see")) }, ..send(ANA, BEA, "1", "") };
     lane.made(first.clone());
     let body = MessageBody { link: Some(Box::new(Link::new("https://a.test".into(), "A page".into()))), ..text("see") };
-    let facts = Open::new(AppendFacts { level: MEDIA, ..AppendFacts::default() });
+    let facts = Open::new(AppendFacts { level: body.level(), ..AppendFacts::default() });
     let retry = Append { action: Action::Message { body: encode_message(&body) }, facts, ..first.clone() };
     assert_eq!(payload_hash(&retry), payload_hash(&first));
     assert!(

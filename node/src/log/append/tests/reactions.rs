@@ -6,7 +6,7 @@ use ReactionChange::{Add, Remove};
 use serde_json::{Value, json};
 use tertulia_wire::{
     MessageBody, Open, ReactionChange, ReactionCount, Role,
-    cluster::{AppendFacts, ROOMS, Treatment, Withdrawal},
+    cluster::{AppendFacts, Treatment, Withdrawal},
     decode_reaction, encode_message,
     poll::{CLOSING, PollState, TYPE, Tally},
 };
@@ -236,12 +236,7 @@ fn a_shadow_banned_users_vote_looks_counted_to_them_but_is_not_counted() {
 }
 
 #[test]
-fn a_poll_with_votes_from_an_older_cluster_level_replaces_votes_but_has_no_tally() {
-    let mut group = Group::with_poll(false);
-    group.lane.log.set_level(ROOMS);
-    group.add(EVE, PIZZA);
-    assert_eq!(written(&group.add(EVE, SALAD)).len(), 1);
-
+fn a_poll_whose_votes_were_stored_as_plain_reactions_replaces_votes_but_has_no_tally() {
     let mut group = Group::new(Some(poll(LUNCH, false)), &[PIZZA.into()]);
     group.add(EVE, PIZZA);
     let changed = group.add(EVE, SALAD);

@@ -92,7 +92,6 @@ async fn app_data_and_files_survive_an_edit_and_a_forwarded_copy_has_no_app_data
             builder.set(&format!("auth.api_keys.{key}.hash"), hash).set(&format!("auth.api_keys.{key}.scopes"), scopes);
     }
     let cluster = &builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let [app, old, data] = [API_KEY, "old", "data"].map(|key| Caller { token: key.to_owned(), ..Caller::app(cluster) });
     let (ana, bea) = (Phone::new(cluster, "id:ana").await, Caller::user(cluster, "bea").await);
     let opened = app.ok("PUT", "/direct/ana/bea", listing()).await;

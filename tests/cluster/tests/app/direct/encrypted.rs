@@ -104,7 +104,6 @@ async fn an_encrypted_group_has_a_member_limit_and_users_can_be_barred_from_crea
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).long_timeouts();
     let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("conversations.users_require_encryption", false);
     let cluster = &builder.start().await;
-    cluster.wait_for_level().await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
     assert_eq!(ana.ask("POST", "/conversations", group("mine", 1, true)).await.0, 403);
     assert_eq!(cluster.connect(1, "id:ana").await.welcome().users_require_encryption, Some(false));
@@ -144,7 +143,6 @@ async fn a_cluster_can_forbid_encryption_and_only_a_key_with_the_scope_makes_an_
             builder.set(&format!("auth.api_keys.{key}.hash"), hash).set(&format!("auth.api_keys.{key}.scopes"), scopes);
     }
     let cluster = &builder.set("conversations.encryption", "never").start().await;
-    cluster.wait_for_level().await;
     let [old, new] = ["old", "new"].map(|key| Caller { token: key.to_owned(), ..Caller::app(cluster) });
     let ana = Caller::user(cluster, "ana").await;
     assert_eq!(cluster.connect(1, "id:ana").await.welcome().encryption, Some(EncryptionPolicy::Never));
@@ -175,7 +173,6 @@ async fn a_cluster_can_require_encryption_and_a_later_policy_does_not_downgrade_
     let builder = Cluster::builder().nodes(1).stores(1).slots(2).long_timeouts();
     let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("conversations.encryption", "required");
     let cluster = &builder.start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (Phone::new(cluster, "id:ana").await, Phone::new(cluster, "id:bea").await);
     for phone in [&ana, &bea] {
         eventually("the keys", async || phone.client.keys_published().ok()).await;
@@ -205,7 +202,6 @@ async fn a_cluster_can_require_encryption_and_a_later_policy_does_not_downgrade_
 async fn the_rust_client_encrypts_automatically_when_required_including_queued_messages() {
     let builder = Cluster::builder().nodes(1).stores(1).slots(2).long_timeouts();
     let cluster = &builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (Phone::new(cluster, "id:ana").await, Phone::new(cluster, "id:bea").await);
     for phone in [&ana, &bea] {
         eventually("the keys", async || phone.client.keys_published().ok()).await;

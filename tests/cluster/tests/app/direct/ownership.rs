@@ -76,7 +76,6 @@ async fn word_lists_the_moderation_hook_and_sanctions_apply_to_names() {
     let builder = builder.set("moderation.lists.l.words", "support").set("moderation.lists.l.action", "mask");
     let builder = builder.set("moderation.hook.url", hook.url()).set("moderation.hook.secret", hook.secret());
     let cluster = &builder.set("moderation.hook.names", true).set("moderation.hook.unanswered", "retry").start().await;
-    cluster.wait_for_level().await;
     let ana = Caller::user(cluster, "ana").await;
     for (name, is_taken) in [("Ｓupport", false), ("Sup\u{202e}trop", false), ("Boss", false), ("Ana", true)] {
         assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": name })).await.0 == 200, is_taken, "{name}");

@@ -18,7 +18,6 @@ const TEAMS: &str = "conversations.teams";
 async fn start(builder: Builder) -> Cluster {
     let builder = builder.nodes(1).routers(1).stores(2).slots(4).long_timeouts().set("search.people", true);
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    // This waits for the level.
     Caller::app(&cluster).ok("PATCH", "/users/bot", json!({ "name": "bot", "teamless": true })).await;
     cluster
 }

@@ -11,7 +11,6 @@ async fn a_receiver_gets_only_its_conversation_types_also_after_a_failed_look_up
     let agent = Receiver::start().await;
     let builder = with_receiver(small(), "agent", &agent, "message.created,conversation.deleted,user.updated");
     let cluster = builder.set("webhooks.receivers.agent.conversation_types", "support,sales").start().await;
-    cluster.wait_for_level().await;
     let say = async |group: &str, content: &str| {
         post(&cluster, &format!("{group}/messages"), json!({ "temp_id": content, "content": content })).await;
     };
@@ -53,7 +52,6 @@ async fn the_notification_for_an_answer_without_text_does_not_reveal_its_parts()
     let vendor = Receiver::start().await;
     let builder = small().set("push.push_after_ms", 100).set("push.apps.shop.webhook.url", vendor.url());
     let cluster = builder.set("push.apps.shop.webhook.secret", vendor.secret()).start().await;
-    cluster.wait_for_level().await;
     let token = cluster.token("ana").await;
     let device = json!({
         "token": "t", "platform": "android", "app_version": "1", "provider": "webhook", "app": "shop", "events": true,

@@ -9,7 +9,6 @@ async fn webhooks_for_a_finished_erasure_export_or_merge_are_delivered_even_afte
     let events = "user.erased,user.exported,user.merged";
     let builder = with_receiver(small().with_bucket().set("router.hold_ms", 2_000), "up", &up, events);
     let cluster = with_receiver(builder, "down", &down, events).start().await;
-    cluster.wait_for_level().await;
     let user = async |name: &str| cluster.connect(1, name).await.user();
     let (erased, exported, guest, merge_target) =
         (user("ana").await, user("bea").await, user("guest").await, user("eva").await);

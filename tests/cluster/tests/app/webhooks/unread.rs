@@ -14,7 +14,6 @@ const AFTER_MS: i64 = 3_000;
 async fn a_run_of_unread_messages_causes_one_webhook_after_the_delay_even_through_a_crash() {
     let mail = Receiver::start().await;
     let cluster = with_receiver(small(), "mail", &mail, UNREAD).set("webhooks.unread_after_ms", AFTER_MS).start().await;
-    cluster.wait_for_level().await;
     until_no_row(&cluster, &format!("slot_cursor WHERE consumer = '{CURSOR}' HAVING count(*) < 4")).await;
     // Nothing is sent until all is set up, however slow the machine is.
     cluster.kill(Member::Worker(1));

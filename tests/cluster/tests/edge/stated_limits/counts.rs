@@ -66,7 +66,6 @@ pub async fn nearly_full_group(stage: &Stage) -> Person {
     let grow = format!("UPDATE conversation SET members = {} WHERE large", GROUP_MEMBERS_MAX - 1);
     assert_eq!(cluster.sql(1).await.execute(&grow, &[]).await.unwrap(), 1);
     cluster.restart(Member::Node(1)).await;
-    cluster.wait_for_level().await;
     eventually("all slots to be served", async || (cluster.slots_serving(1).await == 2.0).then_some(())).await;
     person
 }

@@ -118,7 +118,6 @@ impl Stage {
         for member in cluster.members() {
             cluster.wait_ready(member).await;
         }
-        cluster.wait_for_level().await;
         Self { cluster, hook, faults: RefCell::default(), tried: RefCell::default() }
     }
 

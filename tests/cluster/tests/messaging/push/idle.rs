@@ -23,7 +23,6 @@ async fn confirm(client: &mut Client, message: &Event) -> Seq {
 async fn an_idle_sessions_delivery_receipt_counts_only_after_the_users_devices_are_notified() {
     let stage = Stage::new(PUSH_AFTER, |builder| builder).await;
     let cluster = &stage.cluster;
-    cluster.wait_for_level().await;
     let (mut ana, mut tab) = (cluster.connect(1, "ana").await, cluster.connect(2, "bea").await);
     set_idle(&mut tab, true).await;
     let first = ana.send(tab.user(), "1", "no device yet").await;

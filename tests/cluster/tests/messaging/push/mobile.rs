@@ -119,7 +119,6 @@ async fn mobile_push_follows_device_options_and_reports_a_reason_for_each_outcom
         apns.settings().into_iter().chain(expo.settings()).fold(builder, |it, (key, value)| it.set(&key, value))
     })
     .await;
-    stage.cluster.wait_for_level().await;
     let scene = Scene { ana: stage.cluster.login("ana").await, stage, apns, expo };
     // A session gives her profile its name.
     scene.stage.cluster.connect(1, "ana").await.close().await;

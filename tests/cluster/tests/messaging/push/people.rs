@@ -143,7 +143,6 @@ async fn mutes_quiet_hours_blocks_and_mentions_decide(stage: &Stage) {
 }
 
 async fn a_kept_mute_is_the_one_that_rest_knows_and_a_mention_of_all_gets_through(stage: &Stage) {
-    stage.cluster.wait_for_level().await;
     let mut xavi = stage.cluster.connect(1, "xavi").await;
     let yara = stage.cluster.login_with_phone("yara").await;
     let group = create(&mut xavi, &[&yara]).await;
@@ -244,7 +243,6 @@ async fn without_the_queue_or_without_push_nobody_is_notified_and_devices_are_ke
 }
 
 async fn a_phone_that_is_away_is_listed_and_once_signed_out_is_notified_no_more(stage: &Stage) {
-    stage.cluster.wait_for_level().await;
     let mut sender = stage.cluster.connect(1, "leaving-ana").await;
     let lost = stage.cluster.login_with_claims("leaving-bea", json!({ "sid": "lost" })).await;
     let kept = stage.cluster.login_with_claims("leaving-bea", json!({ "sid": "kept" })).await;

@@ -283,7 +283,6 @@ async fn mention_notifications_in_a_large_group_survive_node_and_worker_crashes(
     stage.nothing_more(&phones, expected.len()).await;
 
     session.close().await;
-    stage.cluster.wait_for_level().await;
     let to_all = ana.try_send(SendMessage { mentions_all: true, ..message_in(group, "all", "hello") }).await.unwrap();
     expected.extend(phones.map(|name| (name.to_owned(), to_all.message.id.to_string())));
     let are_told = async || (BTreeSet::from_iter(events(&stage.fcm.sent())).is_superset(&expected)).then_some(());

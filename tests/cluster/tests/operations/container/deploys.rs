@@ -5,7 +5,7 @@ use std::{assert_matches, time::Instant};
 use tertulia_test_support::{Client, Cluster, Container, Member, eventually, eventually_within, succeeded};
 use tertulia_wire::{
     client::{Format, Push},
-    cluster::LEVEL,
+    cluster::{LEVEL, OLDEST},
 };
 
 use super::{OUTAGE_LIMIT, Traffic, connect, is_reset, rev_of, servers, verify, wait_displaced};
@@ -168,6 +168,25 @@ async fn a_restore_resets_client_sync_both_under_a_running_container_and_before_
     let third = Container::start(&servers, &[]).ready().await;
     assert!(is_reset(&third, rev).await);
     verify(&third).await;
+}
+
+#[tokio::test]
+async fn a_store_below_the_oldest_level_is_taken_only_after_its_container_has_stopped() {
+    let servers = servers().await;
+    let (running, sql) = (Container::start(&servers, &[]).ready().await, servers.sql(1).await);
+    let level = async || sql.query_one("SELECT level FROM store_identity", &[]).await.unwrap().get::<_, i64>(0);
+    let hold = format!("ALTER TABLE store_identity ADD CONSTRAINT held CHECK (level < {OLDEST})");
+    sql.batch_execute(&format!("UPDATE store_identity SET level = {OLDEST} - 1; {hold}")).await.unwrap();
+    let mut refused = Container::start(&servers, &[]);
+    assert!(!refused.ended().await.success());
+    assert!(refused.log().contains("stop every process"), "{}", refused.log());
+
+    drop(running);
+    sql.batch_execute("ALTER TABLE store_identity DROP CONSTRAINT held").await.unwrap();
+    let holders = "SELECT FROM pg_locks WHERE locktype = 'advisory'";
+    eventually("its lock to go", async || sql.query(holders, &[]).await.unwrap().is_empty().then_some(())).await;
+    let _serving = Container::start(&servers, &[]).ready().await;
+    assert_eq!(level().await, OLDEST.get().cast_signed());
 }
 
 #[tokio::test]

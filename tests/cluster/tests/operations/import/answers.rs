@@ -12,7 +12,6 @@ const AT: &str = "2024-05-01T10:00:00Z";
 #[tokio::test]
 async fn an_imported_answer_keeps_its_parts_and_its_approval_cannot_be_decided() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let mut info = answer(&json!("q"), "", Some(&json!("sam")))["answer"].take();
     info["retried_by"] = json!("only in the answer");
     let owner = |id: &str, user: &str| json!({ "type": "update", "conversation": GROUP, "at": AT, "id": id, "settings": { "belongs_to": user } });

@@ -78,7 +78,6 @@ async fn an_export_includes_each_features_data_or_reports_it_as_left_out() {
     let (first, second) = tokio::join!(start(), start());
     let history = HISTORY.replace("IN", r#""conversation":"GROUP",AT"#).replace("AT", r#""at":1714557600"#);
     import(&first, &history.replace("GONE", GONE).replace("GROUP", GROUP)).await;
-    first.wait_for_level().await;
     let timed = ask(&first, "bea", "POST /v1/users/guest/messages", json!({"content": "timed"})).await;
     let for_dan = json!({"content": "for Dan"});
     ask(&first, "app", "POST /v1/app/conversations/GROUP/messages?as_user=dan", for_dan).await;

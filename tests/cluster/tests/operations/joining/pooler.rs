@@ -5,17 +5,14 @@ mod transaction;
 use std::{fs, time::Duration};
 
 use tertulia_test_support::{
-    Fleet,
+    Fleet, Release,
     fleet::{NODE_ADMIN_PORT, ROUTER_ADMIN_PORT, STORE_ROLE},
 };
-use tokio::time::sleep;
 
 use super::{CERTIFICATE_LIFETIME, lose_disk, say_everywhere};
 
 /// The role's own limit, which PgBouncer leaves in force unless a session sets another.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
-/// `SCHEMA_LOCK` of the nodes, for which a conversion waits.
-const SCHEMA_LOCK: &str = "x'74657274756c6961'::bigint";
 
 async fn limit_the_role(fleet: &Fleet, store: u32) {
     let limit = format!(
@@ -30,7 +27,7 @@ async fn limit_the_role(fleet: &Fleet, store: u32) {
     fleet.sql(store, "chat").await.batch_execute(&limit).await.expect("the role can be changed");
 }
 
-/// A configured node whose level is held back gives store 1 the layout of 0.2.0. The node is then lost.
+/// A node of the previous release whose level is held at 0 gives store 1 the old layout. The node is then lost.
 async fn make_unconverted_store(fleet: &Fleet) {
     let (cluster, admin) = (fleet.address(1, 7101), fleet.address(1, NODE_ADMIN_PORT));
     let password = fs::read_to_string(fleet.folder_of(0).join("secrets").join(STORE_ROLE)).expect("it has a password");
@@ -45,7 +42,8 @@ async fn make_unconverted_store(fleet: &Fleet) {
     }
     fleet.ctl("--config sections.toml pki").await;
     fleet.give(1, &["node-1.pem", "node-1.key"]);
-    fleet.join(1, "tertulia-node", "--config sections.toml --id 1 --set cluster.level_max=0");
+    let node = Release::V0_6_0.program("tertulia-node");
+    fleet.join(1, &node.to_string_lossy(), "--config sections.toml --id 1 --set cluster.level_max=0");
     fleet.ctl("--config sections.toml init").await;
     fleet.wait_ready(1, NODE_ADMIN_PORT).await;
     lose_disk(fleet, 1);
@@ -68,13 +66,6 @@ async fn stores_behind_pgbouncer_are_converted_moved_backed_up_and_restored() {
     fleet.wait_ready(1, ROUTER_ADMIN_PORT).await;
     say_everywhere(&fleet, 1, &["before"]).await;
 
-    let blocker = fleet.sql(1, "chat").await;
-    blocker.batch_execute(&format!("SELECT pg_advisory_lock({SCHEMA_LOCK})")).await.unwrap();
-    let (converted, ()) = tokio::join!(fleet.ctl("store convert 1 --yes"), async move {
-        sleep(3 * STATEMENT_TIMEOUT).await;
-        drop(blocker);
-    });
-    assert!(converted.contains("is converted"), "{converted}");
     fleet.ctl_with(&[&["store", "add", "--rebalance"][..], &flags(1)].concat()).await;
     fleet.ctl_with(&["store", "set", "2", "--copies", "1", "--standby-reads", "false"]).await;
     for command in ["verify", "restore-point", "doctor", "backup saved"] {

@@ -37,7 +37,7 @@ const MODERATOR_CHANGES: &str = "POST /v1/app/reports/{report_id}/resolution, \
     POST /v1/app/users/{user_id}/sanctions, DELETE /v1/app/users/{user_id}/sanctions/{sanction_id}, \
     POST /v1/app/users/{user_id}/removals, DELETE /v1/app/conversations/{conversation_id}/messages/{message_id}";
 
-const EVERY_PROCESS: &str = "Ping, Introduce, WatchMap, Status, Audit::Append";
+const EVERY_PROCESS: &str = "Introduce, WatchMap, Status, Audit::Append";
 const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live, History, HistoryBatch, Thread, Threads, \
     HasWritten, List::*, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \

@@ -86,10 +86,6 @@ impl Stage {
             .set("search.people", true)
             .set("log.level", "info,audit=off");
         let cluster = with_keys(limits::configure(builder)).start().await;
-        // `wait_for_level` signs in without a team. With teams, making the first user waits for the level.
-        if team.is_none() {
-            cluster.wait_for_level().await;
-        }
 
         let mut staff = Vec::new();
         for (caller, role) in Caller::STAFF.into_iter().zip(["support", "moderator", "admin"]) {

@@ -18,9 +18,7 @@ use crate::{
 
 async fn start() -> Cluster {
     let builder = small().nodes(1).set("retention.interval_ms", 500).set("retention.file_grace_ms", 0);
-    let cluster = builder.set("attachments.sweep_interval_ms", 1000).start().await;
-    cluster.wait_for_level().await;
-    cluster
+    builder.set("attachments.sweep_interval_ms", 1000).start().await
 }
 
 async fn as_app(cluster: &Cluster, method: &str, path: &str, body: Value) -> Value {

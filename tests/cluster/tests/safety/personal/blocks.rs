@@ -18,7 +18,6 @@ async fn read(cluster: &Cluster, token: &str, path: &str) -> Value {
 #[tokio::test]
 async fn blocking_an_erased_user_id_looks_the_same_as_blocking_an_unknown_one() {
     let cluster = &small().nodes(1).routers(2).start().await;
-    cluster.wait_for_level().await;
     let (eve, sam, erased) = tokio::join!(named(cluster, "eve"), named(cluster, "sam"), named(cluster, ERASED));
     let message = erased.send_to(&sam, json!({ "content": "Hello" })).await;
     cluster.ctl_ok(&["user", "erase", ERASED, "--yes"]);

@@ -263,7 +263,6 @@ async fn a_users_data_is_exported_and_erasure_leaves_none_of_it_in_the_cluster()
     // Neither expiry nor tidying may do the erasure's work.
     let builder = builder.set("cache.profiles", true).set("cache.ttl_ms", 600_000).set("search.tidy_ms", 600_000);
     let cluster = builder.set("search.people", true).start().await;
-    cluster.wait_for_level().await;
     every_table_is_in_the_manual(&cluster).await;
     for sql in [cluster.sql(1).await, cluster.sql_of_standby(1).await] {
         sql.batch_execute("ALTER SYSTEM SET wal_recycle = off").await.unwrap();

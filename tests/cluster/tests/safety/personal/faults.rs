@@ -23,7 +23,6 @@ async fn an_erasure_completes_despite_router_and_node_failures_and_a_move_and_is
     let builder = with_files().nodes(3).routers(1).slots(SLOTS);
     let cluster =
         builder.set("attachments.export_ttl_ms", 1_000).set("attachments.sweep_interval_ms", 1_000).start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (Person::new(&cluster, CANARY).await, Person::new(&cluster, "bea").await);
     let first = ana.send_to(&bea, json!({ "content": CANARY })).await;
     bea.send_to(&ana, json!({ "content": "mine" })).await;

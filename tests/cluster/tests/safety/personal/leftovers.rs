@@ -28,7 +28,6 @@ async fn is_stored(cluster: &Cluster, text: &str) -> bool {
 #[tokio::test]
 async fn an_erasure_removes_the_users_text_from_others_messages_and_from_replayed_acks() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = tokio::join!(named(&cluster, "ana"), named(&cluster, "bea"));
     let (current, replaced) =
         (bea.send_to(&ana, json!({ "content": "1" })).await, bea.send_to(&ana, json!({ "content": "2" })).await);
@@ -69,7 +68,6 @@ async fn an_erasure_removes_the_users_text_from_others_messages_and_from_replaye
 #[tokio::test]
 async fn an_export_omits_expired_messages_and_those_being_deleted() {
     let cluster = small().set("retention.interval_ms", 500).start().await;
-    cluster.wait_for_level().await;
     let (ana, _) = tokio::join!(named(&cluster, "ana"), named(&cluster, "bea"));
     let create =
         async |name: &str| ana.append("POST", "/v1/conversations", json!({ "name": name, "user_ids": ["bea"] })).await;
@@ -109,7 +107,6 @@ async fn an_export_omits_expired_messages_and_those_being_deleted() {
 #[tokio::test]
 async fn a_file_that_the_merge_target_adds_to_a_guests_message_can_be_downloaded() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
     let group = guest.append("POST", "/v1/conversations", json!({ "name": "us", "user_ids": ["bea"] })).await;
     let sent = guest.append("POST", &format!("{}/messages", conversation(&group)), json!({ "content": "soon" })).await;

@@ -86,7 +86,6 @@ async fn verified(cluster: &Cluster) {
 
 impl<'a> Before<'a> {
     async fn made(cluster: &'a Cluster) -> Self {
-        cluster.wait_for_level().await;
         let (guest, ana, bea) =
             (named(cluster, "guest").await, named(cluster, "ana").await, named(cluster, "bea").await);
         let (cai, dan) = (named(cluster, "cai").await, named(cluster, "dan").await);
@@ -229,7 +228,6 @@ async fn a_merge_transfers_a_users_data_and_later_merges_exports_and_erasures_in
 #[tokio::test]
 async fn a_merge_invents_no_receipt_and_its_export_can_be_verified() {
     let (cluster, copy) = tokio::join!(small().start(), small().start());
-    tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
     let (bea, ..) = tokio::join!(named(&cluster, "bea"), named(&cluster, "ana"), named(&cluster, "guest"));
     let mut groups = Vec::new();
     for _ in 0..2 {
@@ -335,7 +333,6 @@ async fn a_merge_changes_nothing_before_commit_and_survives_crashes_and_a_move_a
 async fn an_erasure_of_the_merge_target_during_a_merge_erases_both() {
     const CANARY: &str = "canary1848";
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
     guest.send_to(&bea, json!({ "content": CANARY })).await;
     ana.send_to(&bea, json!({ "content": CANARY })).await;
@@ -359,7 +356,6 @@ async fn an_erasure_of_the_merge_target_during_a_merge_erases_both() {
 #[tokio::test]
 async fn erasing_a_former_id_deletes_the_merge_targets_export_but_keeps_the_targets_own_messages() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
     let former = guest.send_to(&bea, json!({ "content": "as a guest" })).await;
     let own = ana.send_to(&bea, json!({ "content": "as Ana" })).await;

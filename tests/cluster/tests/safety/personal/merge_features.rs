@@ -47,7 +47,6 @@ fn contents(events: &[Value]) -> Vec<&str> {
 #[tokio::test]
 async fn scheduled_messages_and_files_survive_two_merges_and_the_targets_export_includes_the_merged_data() {
     let cluster = small().start().await;
-    cluster.wait_for_level().await;
     let (guest, _, zoe) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "zoe"));
     let (bea, cai, dan) = tokio::join!(named(&cluster, "bea"), named(&cluster, "cai"), named(&cluster, "dan"));
     let (theirs, own) = (guest.upload("a.json", "the guest's").await, zoe.upload("b.json", "Zoe's").await);

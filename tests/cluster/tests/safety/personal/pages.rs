@@ -30,7 +30,6 @@ fn history() -> Vec<Value> {
 async fn an_erasure_covers_a_long_history_and_finishes_only_once_redis_is_back() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(1).long_timeouts();
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
-    cluster.wait_for_level().await;
     let file = cluster.folder().join("history.jsonl");
     std::fs::write(&file, history().iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();
     cluster.ctl_ok(&["import", file.to_str().unwrap()]);

@@ -20,7 +20,6 @@ async fn notices(cluster: &Cluster, each: &str) -> i64 {
 #[tokio::test]
 async fn push_attempts_are_bounded_and_are_exported_merged_and_erased_with_the_preferences() {
     let cluster = with_files().slots(SLOTS).workers(1).set("push.push_after_ms", 200).start().await;
-    cluster.wait_for_level().await;
     let (guest, ana) = (Person::new(&cluster, "guest").await, Person::new(&cluster, "ana").await);
     let bea = Person::new(&cluster, "bea").await;
     for person in [&guest, &ana] {

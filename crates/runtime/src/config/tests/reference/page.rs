@@ -52,7 +52,7 @@ pub fn parse<'a>(file: &'a str, secrets: &[&str]) -> Vec<Section<'a>> {
     let (mut sections, mut comment, mut lines) = (Vec::<Section>::new(), Vec::<&str>::new(), file.lines());
     while let Some(line) = lines.next() {
         let text = line.trim_start_matches("# ");
-        if let Some(name) = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).filter(|it| is_name(it)) {
+        if let Some(name) = text.strip_circumfix('[', ']').filter(|it| is_name(it)) {
             sections.push(Section { name, description: mem::take(&mut comment).join(" "), keys: Vec::new() });
         } else if let Some((name, value)) = text.split_once(" = ").filter(|(name, _)| is_name(name)) {
             let mut value = value.to_owned();

@@ -134,7 +134,6 @@ fn keys_calls() -> Vec<Call> {
     let writes = [
         KeysWrite::PutDevice(device),
         KeysWrite::RemoveDevice(to),
-        KeysWrite::Claim { slot, devices: vec![to] },
         KeysWrite::Send { slot, sender: BEA, messages: vec![message] },
         KeysWrite::Acknowledge { to, up_to: QueuePosition::new(3) },
         KeysWrite::PutBackupHeader { user, body: "salt".into() },
@@ -226,7 +225,6 @@ pub fn calls() -> Vec<Call> {
     });
     let announcement = Announcement { event: event(), joining: vec![ANA], leaving: vec![BEA] };
     let mut calls = vec![
-        Call::Ping,
         Call::Initialise,
         Call::Adopt,
         Call::Status,
@@ -371,8 +369,8 @@ pub fn answers() -> Vec<CallReply> {
         levels: Some(Levels {
             level: LEVEL,
             processes: vec![
-                ProcessLevel { name: "node-1".into(), version: Some("0.2.0".into()), level: LEVEL },
-                ProcessLevel { name: "router-1".into(), version: None, level: Level::ZERO },
+                ProcessLevel { name: "node-1".into(), version: "0.2.0".into(), level: LEVEL },
+                ProcessLevel { name: "router-1".into(), version: "0.1.0".into(), level: Level::ZERO },
             ],
         }),
         stores: vec![
@@ -381,7 +379,6 @@ pub fn answers() -> Vec<CallReply> {
         ],
     };
     let mut answers = vec![
-        CallReply::Ping,
         CallReply::WatchMap(None),
         CallReply::Propose { version: MapVersion::new(1) },
         CallReply::ChangeMembership,

@@ -160,7 +160,6 @@ async fn follower_inbox_rows_are_rebuilt_from_the_log_and_not_exported_as_member
 
     let file = second.folder().join("all.jsonl");
     std::fs::write(&file, cluster.ctl_ok(&["export"])).unwrap();
-    second.wait_for_level().await;
     second.ctl_ok(&["import", file.to_str().unwrap()]);
     assert_eq!(each(&Caller::app(second).get(&rooms[1].at("members")).await["members"], "user_id"), ["host"]);
 }

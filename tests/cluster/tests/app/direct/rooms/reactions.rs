@@ -57,7 +57,6 @@ fn poll() -> Value {
 #[tokio::test]
 async fn a_late_viewer_gets_the_pinned_poll_and_then_totals_in_place_of_votes() {
     let cluster = &small().set("limits.enabled", false).start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     let poll = room.post(poll()).await;
     room.pin(&poll).await;
@@ -96,7 +95,6 @@ async fn a_late_viewer_gets_the_pinned_poll_and_then_totals_in_place_of_votes() 
 #[tokio::test]
 async fn a_deleted_message_with_many_reactions_shows_none_of_them_before_they_are_emptied() {
     let cluster = &small().routers(1).set("limits.enabled", false).set("retention.interval_ms", 500).start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     let message = room.post(json!({ "content": "Goal" })).await;
     for number in 0..30 {
@@ -122,7 +120,6 @@ async fn a_deleted_message_with_many_reactions_shows_none_of_them_before_they_ar
 #[tokio::test]
 async fn a_store_restore_rolls_back_a_polls_votes_counts_and_closed_state() {
     let cluster = &small().routers(1).start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     let poll = room.post(poll()).await;
     assert_eq!(room.react_as("ana", &poll, "1. Home").await, "ok");
@@ -145,7 +142,6 @@ async fn a_store_restore_rolls_back_a_polls_votes_counts_and_closed_state() {
 #[tokio::test]
 async fn an_encrypted_poll_enforces_the_same_voting_and_closing_rules_as_a_plain_one() {
     let cluster = &small().routers(1).start().await;
-    cluster.wait_for_level().await;
     let (ana, bea) = (Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
     let messages = format!("{}/messages", ana.group("Club", &["bea"], json!({ "reactions": "emoji" })).await);
     let poll = json!({
@@ -168,7 +164,6 @@ async fn an_encrypted_poll_enforces_the_same_voting_and_closing_rules_as_a_plain
 #[tokio::test]
 async fn verify_finds_a_wrong_count() {
     let cluster = &small().routers(1).start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     let poll = room.post(poll()).await;
     assert_eq!(room.react_as("ana", &poll, "1. Home").await, "ok");
@@ -194,7 +189,6 @@ async fn verify_finds_a_wrong_count() {
 #[tokio::test]
 async fn a_ban_keeps_the_id_of_a_user_who_has_never_signed_in() {
     let cluster = &small().routers(1).start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     assert_eq!(room.app.code("POST", &room.at("bans"), json!({ "user_ids": ["eve"] })).await, "ok");
     cluster.restart(Member::Router(1)).await;

@@ -5,7 +5,6 @@ use super::*;
 #[tokio::test]
 async fn the_typescript_client_passes_its_room_tests_against_a_cluster() {
     let cluster = &small().start().await;
-    cluster.wait_for_level().await;
     let room = Room::public(cluster).await;
     assert_eq!(room.app.code("POST", &room.at("members"), json!({ "user_ids": ["host"] })).await, "ok");
     assert_eq!(room.app.code("PATCH", &room.at("members/host"), json!({ "role": "admin" })).await, "ok");

@@ -102,7 +102,6 @@ async fn a_room_rejects_incompatible_settings_and_keeps_its_access_rules_on_impo
 
     let file = second.folder().join("all.jsonl");
     std::fs::write(&file, first.ctl_ok(&["export"])).unwrap();
-    second.wait_for_level().await;
     second.ctl_ok(&["import", file.to_str().unwrap()]);
     let bea = Caller::user(second, "bea").await;
     assert_eq!(each(&bea.get(&room.at("messages")).await["events"], "content"), ["hi"]);

@@ -1,0 +1,139 @@
+//! Upgrades that need a stop of the whole cluster. The previous release stands in for older ones: with its level held, it writes
+//! what they wrote.
+
+use serde_json::json;
+use tertulia_shard_map::ConversationId;
+use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_wire::cluster::{LEVEL, OLDEST};
+
+use super::{NODES, PREVIOUS, ask, reaches_level, status, verify};
+
+const ROUTER: Member = Member::Router(1);
+/// Changes with each migration, and with the functions.
+const SCHEMA: &str = "SELECT format('%s %s %s', max(version), obj_description('slot_parents'::regproc, 'pg_proc'), tables_are_shared()) \
+     FROM tertulia_schema_history";
+
+async fn start_all(cluster: &Cluster, settings: &[(&str, &str)]) {
+    NODES.into_iter().chain([ROUTER]).for_each(|member| cluster.start_with(member, settings));
+    cluster.initialise().await;
+    all_are_ready(cluster).await;
+}
+
+async fn all_are_ready(cluster: &Cluster) {
+    for member in NODES.into_iter().chain([ROUTER]) {
+        cluster.wait_ready(member).await;
+    }
+}
+
+async fn held_at(level: &str) -> Cluster {
+    let cluster = Cluster::builder().routers(1).slots(8).long_timeouts().release(&PREVIOUS).start_servers().await;
+    start_all(&cluster, &[("cluster.level_max", level)]).await;
+    cluster
+}
+
+async fn schemas(cluster: &Cluster) -> [String; 2] {
+    let of = async |store| cluster.sql(store).await.query_one(SCHEMA, &[]).await.expect("the store answers").get(0);
+    [of(1).await, of(2).await]
+}
+
+/// Node 1 is upgraded. It exits with this advice, has changed no store, and runs again as before. Returns a chat that went on
+/// meanwhile.
+async fn rolling_fails(cluster: &Cluster, advice: &str, old_settings: &[(&str, &str)]) -> ConversationId {
+    let (node, before) = (NODES[0], (schemas(cluster).await, status(cluster)["level"].clone()));
+    let (mut ana, bea) = (cluster.connect(1, "ana").await, cluster.login("bea").await.user);
+    let chat = ana.send(bea, "1", "before").await.conversation_id;
+    cluster.terminate(node).await;
+    cluster.upgrade(node);
+    cluster.start(node);
+    eventually("the new node to exit", async || (!cluster.is_running(node)).then_some(())).await;
+    assert!(cluster.log(node).contains(advice), "{}", cluster.log(node));
+    ana.send(bea, "2", "meanwhile").await;
+
+    cluster.downgrade(node);
+    cluster.start_with(node, old_settings);
+    cluster.wait_ready(node).await;
+    assert_eq!((schemas(cluster).await, status(cluster)["level"].clone()), before);
+    assert_eq!(ana.send(bea, "3", "after").await.seq.get(), 3);
+    chat
+}
+
+fn stop_and_upgrade(cluster: &Cluster, members: &[Member]) {
+    for member in members {
+        cluster.kill(*member);
+        cluster.upgrade(*member);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_below_the_oldest_level_is_upgraded_only_as_a_whole() {
+    let level = OLDEST.get() - 1;
+    let cluster = held_at(&level.to_string()).await;
+    reaches_level(&cluster, level).await;
+    let (eva, gil) = (cluster.login("eva").await, cluster.login("gil").await.user);
+    let group = json!({ "temp_id": "group", "name": "club", "user_ids": [gil] }).to_string();
+    let group = ask(&cluster, &eva.token, "POST", "/v1/conversations", Some(&group)).await;
+    let bans = format!("/v1/conversations/{}/bans", group["message"]["conversation_id"].as_str().expect("an id"));
+    ask(&cluster, &eva.token, "POST", &bans, Some(&json!({ "temp_id": "ban", "user_ids": [gil] }).to_string())).await;
+    let banned = ask(&cluster, &eva.token, "GET", &bans, None).await;
+    assert_eq!(banned["bans"][0]["user_id"], json!(gil));
+    rolling_fails(&cluster, "stop every process", &[("cluster.level_max", &level.to_string())]).await;
+
+    // Node 3 is lost, and the router is forgotten.
+    let before = schemas(&cluster).await;
+    stop_and_upgrade(&cluster, &NODES);
+    NODES[..2].iter().for_each(|node| cluster.start(*node));
+    eventually("status to name what holds the level back", async || {
+        let findings = status(&cluster)["findings"].to_string();
+        (findings.contains("node-3 does not answer") && findings.contains("router-1 runs 0.6.0")).then_some(())
+    })
+    .await;
+    let readiness = cluster.get(NODES[0], "/health/ready").await.expect("it answers");
+    assert!(readiness.status == 503 && readiness.body.contains("stop every process"), "{}", readiness.body);
+    assert_eq!(schemas(&cluster).await, before);
+
+    stop_and_upgrade(&cluster, &[ROUTER]);
+    cluster.start(ROUTER);
+    eventually("a leader", async || status(&cluster).to_string().contains("\"leader\"").then_some(())).await;
+    cluster.ctl_ok(&["remove", "node-3", "--drain", "--yes"]);
+    reaches_level(&cluster, LEVEL.get()).await;
+    for member in [NODES[0], NODES[1], ROUTER] {
+        cluster.wait_ready(member).await;
+    }
+    assert_eq!(ask(&cluster, &eva.token, "GET", &bans, None).await, banned);
+    verify(cluster.binary("tertuliactl"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_in_the_old_layout_is_converted_only_by_a_stopped_cluster() {
+    let cluster = held_at("0").await;
+    let all = [NODES[0], NODES[1], NODES[2], ROUTER];
+    all.into_iter().for_each(|member| cluster.kill(member));
+    start_all(&cluster, &[]).await;
+    reaches_level(&cluster, OLDEST.get()).await;
+    let converted = cluster.first_binary("tertuliactl").args(["store", "convert", "1", "--yes"]).output().unwrap();
+    assert!(converted.status.success(), "{converted:?}");
+    let conversation = rolling_fails(&cluster, "`tertuliactl store convert 2` with release 0.6.0", &[]).await;
+    let history = cluster.connect(1, "ana").await.history(conversation).await;
+
+    let sql = cluster.sql(2).await;
+    sql.batch_execute("GRANT SELECT ON inbox TO pg_monitor; CREATE VIEW of_the_operator AS TABLE report")
+        .await
+        .unwrap();
+    let rows = "SELECT string_agg(u::text, ' ' ORDER BY u) FROM all_units(ARRAY(SELECT slot FROM slot_fence)) u \
+         WHERE parent IN ('conversation', 'event')";
+    let rows = async || sql.query_one(rows, &[]).await.unwrap().get::<_, Option<String>>(0);
+    stop_and_upgrade(&cluster, &all);
+    let before = rows().await;
+    all.into_iter().for_each(|member| cluster.start(member));
+    reaches_level(&cluster, LEVEL.get()).await;
+    let names_the_view = async || cluster.log(NODES[0]).contains("of_the_operator").then_some(());
+    eventually("the conversion to say what stops it", names_the_view).await;
+    sql.batch_execute("DROP VIEW of_the_operator").await.unwrap();
+    all_are_ready(&cluster).await;
+
+    let kept = "SELECT tables_are_shared() AND has_table_privilege('pg_monitor', 'inbox', 'SELECT')";
+    assert!(sql.query_one(kept, &[]).await.unwrap().get::<_, bool>(0));
+    assert_eq!(rows().await, before);
+    assert_eq!(cluster.connect(1, "ana").await.history(conversation).await, history);
+    verify(cluster.binary("tertuliactl"));
+}
