@@ -3,7 +3,5 @@
 -- crates/connect/src/sql_names.rs.
 --
 -- Nodes of the release before go on calling what they know. So a function whose parameters change gets a new name, and the old one stays in
--- the store, untouched, until a migration of the next release drops it.
-
--- Earlier scripts defined these, and only each other called them.
-DROP FUNCTION IF EXISTS move_bans_to_table, commit_ban_rows, commit_bans, keeps_counts, partitioned_tables, fill_factor;
+-- the store, untouched, until a migration of the next release drops it. These are left for it: move_bans_to_table, commit_ban_rows,
+-- commit_bans, keeps_counts, partitioned_tables, fill_factor.

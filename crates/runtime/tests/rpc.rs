@@ -365,13 +365,24 @@ async fn a_closed_connection_takes_no_call_and_ends_although_the_peer_does_not_r
     };
     // The answer to this call exceeds the stream's flow-control window.
     let large = frame(Call::Raft(vec![0; 4 << 20].into()));
-    send.write_all(&[&[Class::Data as u8], &large[..], &frame(support::HELD)].concat()).await.unwrap();
+    let first = frame(support::introduction());
+    send.write_all(&[&[Class::Data as u8], &first[..], &large[..], &frame(support::HELD)].concat()).await.unwrap();
     node.service.wait_held(1).await;
 
     node.service.connections.lock().unwrap()[0].close("revoked");
     send.write_all(&frame(echo(1))).await.unwrap();
     timeout(2 * SOON, quic.closed()).await.expect("the connection stayed open");
     assert_eq!(node.service.calls.lock().unwrap().len(), 2);
+}
+
+#[tokio::test]
+async fn a_call_before_the_introduction_closes_the_connection() {
+    let authority = Authority::new();
+    let node = Process::serving(&authority, NODE).await;
+    let mut bytes = bytes::BytesMut::from(&[Class::Data as u8][..]);
+    encode_frame(&Frame::Call { id: 1, trace: None, call: echo(1) }, &mut bytes).unwrap();
+    support::send_raw(&authority, node.endpoint.local_address(), &bytes).await;
+    assert_eq!(*node.service.calls.lock().unwrap(), []);
 }
 
 #[tokio::test]

@@ -22,7 +22,7 @@ use crate::{
     store::{Store, StoreError, Stores, Writer},
 };
 
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const LOOK_EVERY: Duration = Duration::from_secs(1);
 const LAYOUT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longer than a cluster that was stopped as a whole takes to raise its level.
 const WARN_AFTER: Duration = Duration::from_secs(10);
@@ -71,10 +71,14 @@ impl UpgradeGate {
         let (began, warnings) = (Instant::now(), Recurring::default());
         loop {
             let map = maps.wait_for(Option::is_some).await?.clone().expect("it is there");
-            let obstacle = obstacle_in(&map, &stores).await;
-            self.obstacle.send_replace(obstacle);
             // Before the node's own start, the map may be one that the replay of Raft's log only passes through.
             let is_current = map.node(writer.node).is_some_and(|it| it.incarnation == writer.incarnation);
+            let obstacle = match map.level() {
+                level if level < OLDEST => Some(Obstacle::LevelTooLow(level)),
+                level if level < LEVEL && is_current => old_store(&map, &stores).await.map(Obstacle::OldLayout),
+                _ => None,
+            };
+            self.obstacle.send_replace(obstacle);
             match obstacle {
                 None if is_current || map.level() >= LEVEL => break,
                 Some(obstacle) if is_current && peers.has_older_node() => {
@@ -94,17 +98,11 @@ impl UpgradeGate {
     }
 }
 
-/// A store that does not answer is no obstacle. If it has the old layout, its slots wait for its conversion.
-async fn obstacle_in(map: &ShardMap, stores: &Stores) -> Option<Obstacle> {
-    if map.level() < OLDEST {
-        return Some(Obstacle::LevelTooLow(map.level()));
-    }
-    if map.level() >= LEVEL {
-        return None;
-    }
+/// A store of the old layout. One that does not answer is no obstacle: if it has that layout, its slots wait for its conversion.
+async fn old_store(map: &ShardMap, stores: &Stores) -> Option<StoreId> {
     let if_old = async |id: StoreId| {
         let is_old = timeout(LAYOUT_TIMEOUT, stores.get(&id)?.has_old_layout()).await.ok()?.ok()?;
-        is_old.then_some(Obstacle::OldLayout(id))
+        is_old.then_some(id)
     };
     let checks = Vec::from_iter(map.stores().map(|(id, _)| if_old(id)));
     join_all(checks).await.into_iter().flatten().next()

@@ -49,7 +49,7 @@ fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> Sch
         thread: append.thread(),
         if_last_message_no: append.facts.get().and_then(|facts| facts.if_last_message_no),
         temp_id: append.temp_id,
-        // Released clients cannot decode a message that has `placeholders`, `media` or `link`.
+        // The protocol lists a scheduled message without `placeholders`, and with `media` and `link` beside it.
         placeholders: Vec::new(),
         ..body.map(SendMessage::from).unwrap_or_default()
     };

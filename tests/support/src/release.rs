@@ -12,17 +12,15 @@ use crate::{bindings::run, target_folder};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Release {
     pub version: &'static str,
-    /// The highest cluster level that it supports.
-    pub level: u64,
 }
 
 impl Release {
-    pub const V0_1_0: Self = Self { version: "0.1.0", level: 0 };
-    pub const V0_2_0: Self = Self { version: "0.2.0", level: 6 };
-    pub const V0_3_0: Self = Self { version: "0.3.0", level: 11 };
-    pub const V0_4_0: Self = Self { version: "0.4.0", level: 17 };
-    pub const V0_5_0: Self = Self { version: "0.5.0", level: 18 };
-    pub const V0_6_0: Self = Self { version: "0.6.0", level: 19 };
+    pub const V0_1_0: Self = Self { version: "0.1.0" };
+    pub const V0_2_0: Self = Self { version: "0.2.0" };
+    pub const V0_3_0: Self = Self { version: "0.3.0" };
+    pub const V0_4_0: Self = Self { version: "0.4.0" };
+    pub const V0_5_0: Self = Self { version: "0.5.0" };
+    pub const V0_6_0: Self = Self { version: "0.6.0" };
 
     /// One of its files in the repository.
     pub fn file(self, name: &str) -> PathBuf {

@@ -103,7 +103,7 @@ mod tests {
     fn processes(databases: &[(&str, &str)]) -> Vec<Process> {
         let seen = |(name, _): &(&str, &str)| ProcessLevel {
             name: (*name).to_owned(),
-            version: String::new(),
+            version: "1.2.0".to_owned(),
             level: Level::ZERO,
         };
         let entry = |(name, database): &(&str, &str)| {
@@ -118,7 +118,7 @@ mod tests {
     fn each_process_is_listed_once_however_many_nodes_see_it() {
         let found = processes(&[("node-1", "0"), ("router-1", "")]);
         assert_eq!(found.len(), 2);
-        assert_eq!(serde_json::to_string(&found[1]).unwrap(), r#"{"process":"router-1","level":0}"#);
+        assert_eq!(serde_json::to_string(&found[1]).unwrap(), r#"{"process":"router-1","version":"1.2.0","level":0}"#);
         assert_eq!((troubles(&found), differences(&found)), (vec![], vec![]));
         assert_eq!(troubles(&found[..1])[0].subject, "routers");
     }

@@ -301,7 +301,7 @@ pub async fn connect_raw(authority: &Authority, server: SocketAddr) -> quinn::Co
                 PrivateKeyDer::from_pem_slice(&read("router-1.key")).unwrap(),
             )
             .unwrap();
-    config.alpn_protocols = vec![b"tertulia-cluster/1".to_vec()];
+    config.alpn_protocols = vec![tertulia_wire::cluster::ALPN.to_vec()];
     let quic: quinn::crypto::rustls::QuicClientConfig = config.try_into().unwrap();
     let mut endpoint = quinn::Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();
     let (mut config, mut transport) = (quinn::ClientConfig::new(Arc::new(quic)), quinn::TransportConfig::default());
