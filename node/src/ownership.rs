@@ -160,7 +160,7 @@ impl Ownership {
                 Err(error @ (StoreError::Foreign(_) | StoreError::HasTeams | StoreError::Migration(_))) => {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
                 }
-                // Its conversion has its own log lines.
+                // `cluster::upgrade` converts the store, or says why it does not.
                 Err(StoreError::OldLayout) => {
                     complete = false;
                     continue;

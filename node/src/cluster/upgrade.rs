@@ -45,6 +45,15 @@ pub enum Obstacle {
     OldLayout(StoreId),
 }
 
+#[derive(Clone, Copy)]
+enum Verdict {
+    Unknown,
+    Closed(Obstacle),
+    /// A store does not answer. It must not keep the node from the others, and is asked again.
+    OpenForNow,
+    Open,
+}
+
 /// Opens once the node may use the stores. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
 pub struct UpgradeGate {
@@ -73,23 +82,25 @@ impl UpgradeGate {
             let map = maps.wait_for(Option::is_some).await?.clone().expect("it is there");
             // Before the node's own start, the map may be one that the replay of Raft's log only passes through.
             let is_current = map.node(writer.node).is_some_and(|it| it.incarnation == writer.incarnation);
-            let obstacle = match map.level() {
-                level if level < OLDEST => Some(Obstacle::LevelTooLow(level)),
-                level if level < LEVEL && is_current => old_store(&map, &stores).await.map(Obstacle::OldLayout),
-                _ => None,
+            let verdict = match map.level() {
+                level if level < OLDEST => Verdict::Closed(Obstacle::LevelTooLow(level)),
+                level if level >= LEVEL => Verdict::Open,
+                _ if is_current => of_layouts(&map, &stores).await,
+                _ => Verdict::Unknown,
             };
-            self.obstacle.send_replace(obstacle);
-            match obstacle {
-                None if is_current || map.level() >= LEVEL => break,
-                Some(obstacle) if is_current && peers.has_older_node() => {
+            self.obstacle.send_replace(if let Verdict::Closed(obstacle) = verdict { Some(obstacle) } else { None });
+            match verdict {
+                Verdict::Open => break,
+                Verdict::OpenForNow => self.opened.cancel(),
+                Verdict::Closed(obstacle) if is_current && peers.has_older_node() => {
                     return Err(Unusable::value("a rolling upgrade", obstacle).into());
                 }
-                Some(obstacle)
+                Verdict::Closed(obstacle)
                     if began.elapsed() > WARN_AFTER && warnings.failed(std::time::Instant::now()).is_some() =>
                 {
                     tracing::warn!(%obstacle, "the node does not serve");
                 }
-                _ => {}
+                Verdict::Closed(_) | Verdict::Unknown => {}
             }
             let _changed_or_due = timeout(LOOK_EVERY, maps.changed()).await;
         }
@@ -98,14 +109,15 @@ impl UpgradeGate {
     }
 }
 
-/// A store of the old layout. One that does not answer is no obstacle: if it has that layout, its slots wait for its conversion.
-async fn old_store(map: &ShardMap, stores: &Stores) -> Option<StoreId> {
-    let if_old = async |id: StoreId| {
-        let is_old = timeout(LAYOUT_TIMEOUT, stores.get(&id)?.has_old_layout()).await.ok()?.ok()?;
-        is_old.then_some(id)
-    };
-    let checks = Vec::from_iter(map.stores().map(|(id, _)| if_old(id)));
-    join_all(checks).await.into_iter().flatten().next()
+async fn of_layouts(map: &ShardMap, stores: &Stores) -> Verdict {
+    let is_old = async |id: StoreId| timeout(LAYOUT_TIMEOUT, stores.get(&id)?.has_old_layout()).await.ok()?.ok();
+    let ids = Vec::from_iter(map.stores().map(|(id, _)| id));
+    let answers = join_all(Vec::from_iter(ids.iter().copied().map(is_old))).await;
+    match answers.iter().position(|answer| *answer == Some(true)) {
+        Some(place) => Verdict::Closed(Obstacle::OldLayout(ids[place])),
+        None if answers.contains(&None) => Verdict::OpenForNow,
+        None => Verdict::Open,
+    }
 }
 
 /// Converts the stores that have the old layout, once no node of an earlier release can join.

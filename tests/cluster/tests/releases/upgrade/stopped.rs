@@ -57,6 +57,25 @@ async fn rolling_fails(cluster: &Cluster, advice: &str, old_settings: &[(&str, &
     chat
 }
 
+/// The same if store 2 takes no connection while the node starts: it begins with store 1, and exits once store 2 answers.
+async fn rolling_fails_late(cluster: &Cluster) {
+    let (node, first) = (NODES[0], cluster.sql(1).await);
+    let schema = async || first.query_one(SCHEMA, &[]).await.expect("the store answers").get::<_, String>(0);
+    let name = cluster.sql(2).await.query_one("SELECT current_database()::text", &[]).await.expect("the store answers");
+    let allow = async |is_allowed: bool| {
+        let statement = format!("ALTER DATABASE {} ALLOW_CONNECTIONS {is_allowed}", name.get::<_, &str>(0));
+        first.batch_execute(&statement).await.expect("the server answers");
+    };
+    let before = schema().await;
+    cluster.terminate(node).await;
+    allow(false).await;
+    cluster.upgrade(node);
+    cluster.start(node);
+    eventually("the node to migrate store 1", async || (schema().await != before).then_some(())).await;
+    allow(true).await;
+    eventually("the new node to exit", async || (!cluster.is_running(node)).then_some(())).await;
+}
+
 fn stop_and_upgrade(cluster: &Cluster, members: &[Member]) {
     for member in members {
         cluster.kill(*member);
@@ -114,6 +133,7 @@ async fn a_store_in_the_old_layout_is_converted_only_by_a_stopped_cluster() {
     assert!(converted.status.success(), "{converted:?}");
     let conversation = rolling_fails(&cluster, "`tertuliactl store convert 2` with release 0.6.0", &[]).await;
     let history = cluster.connect(1, "ana").await.history(conversation).await;
+    rolling_fails_late(&cluster).await;
 
     let sql = cluster.sql(2).await;
     sql.batch_execute("GRANT SELECT ON inbox TO pg_monitor; CREATE VIEW of_the_operator AS TABLE report")
