@@ -27,6 +27,7 @@ NEEDS=(
     'sqlite' ' suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)| releases::old_data::.*a_browser'
+    'chromium 156' ' releases::old_data::.*a_browser'
     'firefox' ' web::other_browsers::.*firefox'
     'webkit' ' web::other_browsers::.*webkit'
     'current_bundle' ' web::(app_rules|desk|elements|other_browsers|page|rooms)::'
@@ -126,6 +127,15 @@ need_agents() {
 need_browser() {
     want_browser && want_node && install_wanted
     install_node_tools client/typescript tests/browser
+}
+
+# need_chromium MAJOR: Chromium discards the IndexedDB of a profile that a newer one has written.
+need_chromium() {
+    is_new_enough() { (($(chromium --version 2>/dev/null | sed -E 's/[^0-9]*([0-9]+).*/\1/') >= $1)); }
+    if ! is_new_enough "$1" && command -v apt-get >/dev/null && as_root apt-get update -qq; then
+        WANTED+=(chromium chromium-sandbox) && install_wanted
+    fi
+    is_new_enough "$1" || { say "its profile needs Chromium $1 or later" && return "$UNAVAILABLE"; }
 }
 
 need_firefox() {
