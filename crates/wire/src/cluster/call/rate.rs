@@ -4,7 +4,7 @@ use tertulia_shard_map::{SignInId, UserId};
 
 use crate::{
     EventKind,
-    client::RateClass,
+    client::{RateClass, Relayed},
     cluster::{Append, Authority, FramedCommand, LiveAction, LiveCall, Reader, RelayOrigin, ScheduleChange},
 };
 
@@ -115,7 +115,9 @@ pub(super) fn of_relayed(user: UserId, command: &FramedCommand, origin: Option<&
         // Per user: signing in again must not allow more.
         RateClass::Report => return Some(Rate::PerUser(user, Action::Report)),
     };
-    match origin {
+    // Per user, like all other reads.
+    let is_search = matches!(*command.0, Relayed::SearchMessages(_) | Relayed::SearchPeople(_));
+    match origin.filter(|_| !is_search) {
         // Per sign-in, so that a stolen token cannot use up the sign-outs of its user. The app is not limited.
         Some(origin) => Some(Rate::PerSignIn(origin.sign_in?.id, action)),
         None => Some(Rate::PerUser(user, action)),
