@@ -1,10 +1,11 @@
-//! What the deletion of a conversation does to inbox rows (ADR 42). Pure.
+//! What the deletion of a conversation does to inbox rows and to pushes (ADR 42). Pure.
 
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
-    Open,
+    EventRecord, GroupBody, GroupMember, Open, Role,
     client::Kept,
     cluster::{InboxRow, RowFields},
+    encode_group,
 };
 
 use super::fold::{EventFacts, peer_of, size_of};
@@ -48,4 +49,12 @@ pub(super) fn fields_after(row: Option<&InboxRow>, deleted_seq: Seq) -> Open<Row
         deleted_seq: Some(deleted_seq),
         ..RowFields::default()
     })
+}
+
+/// The deletion event as pushed to `user`. The stored event lists no members, because there can be too many. The
+/// protocol lists a push's recipient among those who left.
+pub(super) fn pushed_to(user: UserId, record: &EventRecord) -> EventRecord {
+    let body =
+        GroupBody { members: vec![GroupMember { user, role: Role::Member }], deleted: true, ..GroupBody::default() };
+    EventRecord { body: encode_group(&body), ..record.clone() }
 }

@@ -84,6 +84,9 @@ impl Pushes {
             own.reveal(Reader::Member(user));
             return self.add(connection, [session].into(), PushItem::Event(own));
         }
+        if is_deletion(record) {
+            return self.add(connection, [session].into(), PushItem::Event(deletion::pushed_to(user, record)));
+        }
         if joined_seq.is_some_and(|seq| record.edits_before(seq)) {
             return self.add_form(connection, session, (record.id, Form::Emptied), trace, || emptied(record));
         }

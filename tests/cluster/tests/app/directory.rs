@@ -68,8 +68,7 @@ async fn the_directory_lists_each_entry_once_and_filters_by_type_across_slot_mov
     granted(cluster, "PUT", "users/cai/blocks/dan", None).await;
 
     let orders = ["order-1", "order-2", "order-3"];
-    // The harness signs the doorkeeper in.
-    assert_eq!(names(cluster, "users", "", || {}).await, ["ana", "bea", "cai", "dan", "doorkeeper", "eva"]);
+    assert_eq!(names(cluster, "users", "", || {}).await, ["ana", "bea", "cai", "dan", "eva"]);
     assert_eq!(names(cluster, "conversations", "&type=order", || {}).await, orders);
     assert_eq!(names(cluster, "conversations", &format!("&type={}", long.replace(' ', "%20")), || {}).await, ["long"]);
     let all = names(cluster, "conversations", "", || drop(cluster.ctl_ok(&["move", "0,1,2,3", "--to", "2"]))).await;
