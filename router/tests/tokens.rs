@@ -145,6 +145,6 @@ async fn a_secret_in_a_file_is_replaced_without_a_restart() {
     fs::write(&file, format!("\u{feff}{}\r\n", flask("secret"))).unwrap();
     eventually("the new secret", async || (ask(&cluster, flask("access")).await.status == 200).then_some(())).await;
     let refused = ask(&cluster, flask("refresh")).await;
-    assert!(refused.problem(401) == "unauthorized" && refused.body.contains("refresh token"), "{refused:?}");
+    assert!(refused.problem(401) == "unauthorized" && refused.body.contains("expected an access token"), "{refused:?}");
     cluster.stop().await;
 }

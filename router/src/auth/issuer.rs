@@ -1,5 +1,7 @@
 //! A token issuer: how its tokens are recognised, its keys, and the claims that name the user.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 use tertulia_runtime::config::{IssuerConfig, Teams};
 use tertulia_shard_map::UserId;
@@ -10,7 +12,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, sign_in,
+    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, purpose, sign_in,
     token::Token, token_key::TokenKey,
 };
 
@@ -26,6 +28,7 @@ pub(super) struct Issuer {
     pub team_claim: Option<String>,
     pub user_per_team: bool,
     pub session_claim: String,
+    pub require: BTreeMap<String, Vec<String>>,
     pub keys: Vec<TokenKey>,
     pub jwks: Option<Jwks>,
 }
@@ -42,6 +45,7 @@ impl Issuer {
             team_claim,
             user_per_team,
             session_claim,
+            require,
             ..
         } = config;
         Self {
@@ -53,6 +57,7 @@ impl Issuer {
             team_claim,
             user_per_team,
             session_claim,
+            require,
             keys: Vec::new(),
             jwks: None,
         }
@@ -85,9 +90,7 @@ impl Issuer {
 
     /// Checks the claims of a token that this issuer has signed.
     pub fn identify(&self, token: &Token<'_>, rules: ClaimRules, now_ms: i64) -> Result<Identity, TokenError> {
-        if token.is_for_refreshing() {
-            return Err(TokenError::Refresh);
-        }
+        purpose::check(token, &self.require)?;
         // A token that names a user is never a visitor's, because that user may be able to add claims to it.
         if let Some(room) = token.claim(ROOM_CLAIM)
             && token.claim("sub").or(token.claim(&self.user_claim)).is_none()

@@ -12,6 +12,7 @@ mod jwks;
 mod keys;
 mod load;
 pub mod openid;
+mod purpose;
 mod sign_in;
 pub mod staff;
 mod team;
@@ -125,8 +126,12 @@ pub enum TokenError {
     Foreign,
     #[error("the token's key is not known yet: the issuer's keys are being fetched")]
     KeyPending,
-    #[error("expected an access token, got a refresh token")]
-    Refresh,
+    #[error("expected an access token of a complete sign-in, got one whose `{claim}` is {value:?}")]
+    Purpose { claim: &'static str, value: String },
+    #[error("the token's claim `{0}` does not have a value that its issuer's `require` lists")]
+    Required(String),
+    #[error("the token's claim `{0}` is in milliseconds; expected seconds since 1970")]
+    Milliseconds(String),
     #[error("the token's claim `{0}` is missing or malformed")]
     Claim(String),
     #[error("the token's claim `{0}` is not a valid user id: {1}")]

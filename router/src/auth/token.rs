@@ -10,9 +10,8 @@ use tertulia_wire::limits::TOKEN_BYTES;
 
 use super::{TokenError, token_key::algorithm};
 
-/// Where Flask-JWT-Extended, Django's Simple JWT, Cognito and Keycloak say what a token is for.
-const PURPOSE_CLAIMS: [&str; 4] = ["type", "token_type", "token_use", "typ"];
-const REFRESH_PURPOSES: [&str; 2] = ["refresh", "offline"];
+/// In seconds, this is the year 5138. In milliseconds, it is 1973.
+const SECONDS_MAX: f64 = 100_000_000_000.0;
 
 pub(super) struct Token<'a> {
     pub algorithm: Algorithm,
@@ -56,13 +55,11 @@ impl<'a> Token<'a> {
     /// Seconds since 1970, which may have a fraction (RFC 7519, NumericDate), in milliseconds.
     pub fn time_ms(&self, name: &str) -> Result<Option<i64>, TokenError> {
         let Some(claim) = self.claim(name) else { return Ok(None) };
-        claim.as_f64().map(|seconds| Some((seconds * 1000.0) as i64)).ok_or_else(|| TokenError::Claim(name.to_owned()))
-    }
-
-    /// A refresh token has the same key and user as an access token, and lasts much longer.
-    pub fn is_for_refreshing(&self) -> bool {
-        let mut purposes = PURPOSE_CLAIMS.into_iter().filter_map(|name| self.claims.get(name)?.as_str());
-        purposes.any(|purpose| REFRESH_PURPOSES.iter().any(|it| it.eq_ignore_ascii_case(purpose)))
+        match claim.as_f64() {
+            None => Err(TokenError::Claim(name.to_owned())),
+            Some(seconds) if seconds > SECONDS_MAX => Err(TokenError::Milliseconds(name.to_owned())),
+            Some(seconds) => Ok(Some((seconds * 1000.0) as i64)),
+        }
     }
 }
 

@@ -73,7 +73,49 @@ fn flask_access_tokens_are_accepted_and_refresh_tokens_are_rejected() {
     for kind in ["access", "access_with_nbf", "access_of_a_number"] {
         assert_eq!(user(kind), id("42"), "{kind}");
     }
-    assert_eq!(user("refresh"), Err(TokenError::Refresh));
+    assert_eq!(user("refresh"), Err(TokenError::Purpose { claim: "type", value: "refresh".to_owned() }));
+}
+
+#[test]
+fn a_token_for_another_purpose_or_of_a_pending_sign_in_is_refused() {
+    let verifier = verifier([with_secret(SECRET)]).unwrap();
+    let with = |claim: &str, value: &str| user(&verifier, &hs256(None, json!({"sub": "1", claim: value}), SECRET));
+    for (claim, value) in [("type", "email_verification"), ("token_type", "reset"), ("typ", "Offline"), ("sts", "pending")] {
+        assert_eq!(with(claim, value), Err(TokenError::Purpose { claim, value: value.to_owned() }));
+    }
+    for (claim, value) in [("type", "access"), ("token_use", "id"), ("typ", "Bearer"), ("sts", "active")] {
+        assert_eq!(with(claim, value), id("1"), "{claim}");
+    }
+}
+
+#[test]
+fn an_issuer_can_require_the_values_of_claims() {
+    let values = |claim: &str, values: &[&str]| (claim.to_owned(), values.iter().map(|it| (*it).to_owned()).collect());
+    let require = [values("email_verified", &["true"]), values("type", &["buyer", "seller"])].into();
+    let verifier = verifier([IssuerConfig { require, ..with_secret(SECRET) }]).unwrap();
+    let with = |verified: Value, kind: &str| {
+        user(&verifier, &hs256(None, json!({"sub": "1", "email_verified": verified, "type": kind}), SECRET))
+    };
+    assert_eq!(with(json!(true), "seller"), id("1"));
+    assert_eq!(with(json!("true"), "buyer"), id("1"));
+    for verified in [json!(false), Value::Null, json!(["true"])] {
+        assert_eq!(with(verified, "buyer"), Err(TokenError::Required("email_verified".to_owned())));
+    }
+    assert_eq!(with(json!(true), "access"), Err(TokenError::Required("type".to_owned())));
+}
+
+#[test]
+fn a_token_whose_times_are_in_milliseconds_is_refused() {
+    let (verifier, key) = (verifier([with_secret(SECRET)]).unwrap(), EncodingKey::from_secret(SECRET.as_bytes()).unwrap());
+    for (claim, claims) in [
+        ("exp", json!({"sub": "1", "exp": NOW_MS - 86_400_000})),
+        ("exp", json!({"tertulia_room": "01JAAAAAAAAAAAAAAAAAAAAAAA", "exp": NOW_MS})),
+        ("nbf", json!({"sub": "1", "exp": NOW_MS / 1000 + 60, "nbf": NOW_MS})),
+    ] {
+        let text = [json!({"alg": "HS256"}), claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        let token = format!("{text}.{}", jsonwebtoken::crypto::sign(text.as_bytes(), &key, Algorithm::HS256).unwrap());
+        assert_eq!(user(&verifier, &token), Err(TokenError::Milliseconds(claim.to_owned())));
+    }
 }
 
 #[test]

@@ -73,6 +73,7 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
         team_claim,
         user_per_team,
         session_claim,
+        require,
         jwks_url,
         secret,
         public_key_file,
@@ -90,6 +91,9 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
         if text.is_some_and(String::is_empty) {
             return check.refuse(&format!("{section}.{key}"), "\"\"", NOT_EMPTY);
         }
+    }
+    if let Some((claim, _)) = require.iter().find(|(_, values)| values.is_empty()) {
+        return check.refuse(&format!("{section}.require.{claim}"), "[]", "at least one value");
     }
     if *user_per_team && team_claim.is_none() {
         return check.refuse_because(

@@ -72,6 +72,8 @@ pub struct IssuerConfig {
     /// Makes the user's id `TEAM:USER`.
     pub user_per_team: bool,
     pub session_claim: String,
+    /// The values that claims must have.
+    pub require: BTreeMap<String, Vec<String>>,
     pub jwks_url: Option<String>,
     pub secret: Option<Secret>,
     pub public_key_file: Option<PathBuf>,
@@ -89,6 +91,7 @@ impl Default for IssuerConfig {
             team_claim: None,
             user_per_team: false,
             session_claim: "sid".to_owned(),
+            require: BTreeMap::new(),
             jwks_url: None,
             secret: None,
             public_key_file: None,
