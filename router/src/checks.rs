@@ -46,7 +46,7 @@ impl Checks {
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
         checks
             .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
-        checks.extend(self.check_profiles().chain(self.check_pseudonyms()).chain(self.check_teams()));
+        checks.extend(self.check_profiles().chain(self.check_forwards()).chain(self.config.former_defaults()));
         checks
     }
 
@@ -79,25 +79,11 @@ impl Checks {
         Some(check_expiry("client TLS", self.client_tls.as_ref()?.expires_at(), fix))
     }
 
-    fn check_pseudonyms(&self) -> Option<Check> {
-        let (conversations, fix) = (self.config.conversations, "set conversations.users_use_pseudonyms = false");
-        (conversations.has_strangers() && !conversations.blinds_ids())
-            .then(|| Check::warning("strangers", "users can test which ids have an account", fix))
-    }
-
-    fn check_teams(&self) -> impl Iterator<Item = Check> {
+    fn check_forwards(&self) -> Option<Check> {
         let conversations = self.config.conversations;
-        let (has_teams, has_files) = (conversations.teams.are_on(), self.attachments.is_some());
-        let lax = || {
-            let found = "a conversation that the back end begins without `team` can join two teams";
-            Check::warning("teams", found, "set conversations.strict_teams = true")
-        };
-        let forwards = || {
-            let found = "a removed guest can forward a team's files to another team";
-            Check::warning("forwards", found, "set conversations.forwards_need_source = true")
-        };
-        let forwards = (has_teams && has_files && !conversations.forwards_need_source).then(forwards);
-        (has_teams && !conversations.strict_teams).then(lax).into_iter().chain(forwards)
+        let found = "a removed guest can forward a team's files to another team";
+        (conversations.teams.are_on() && self.attachments.is_some() && !conversations.forwards_need_source)
+            .then(|| Check::warning("forwards", found, "set conversations.forwards_need_source = true"))
     }
 
     fn check_profiles(&self) -> impl Iterator<Item = Check> {

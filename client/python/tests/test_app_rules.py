@@ -98,6 +98,7 @@ def test_a_new_member_can_read_and_clear_old_history_and_slow_mode_delays_sends(
 
 def test_a_bots_signals_and_streams_arrive_and_its_outdated_reply_is_refused(phone: Phone, tmp_path: Path) -> None:
     eva, bot = online(phone, "py-rules-eva", "py-rules-bot")
+    back_end("PATCH", f"users/{bot.user_id()}", bot=True)
     chat, signals = eva.direct(bot.user_id()), eva.signals()
     eva.send(chat, "why?")
     [question] = reads(bot, chat, "why?")

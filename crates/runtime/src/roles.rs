@@ -154,6 +154,7 @@ async fn check(args: &ServerArgs, parts: Vec<Part>) -> anyhow::Result<ExitCode> 
         problems.extend(part.problems(launch.name().context("the process has no name")?, &config).await?);
     }
     let code = if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    problems.extend(config.former_defaults());
     eprint!("{}", as_text(&Check::tidy(problems)));
     Ok(code)
 }

@@ -161,11 +161,11 @@ settings! {
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     reaction_list: Vec<String> = Vec::new(), checked by check_reactions,
         omitted if "Vec::is_empty";
-    /// Declares that the conversation belongs to no team. With `conversations.strict_teams` it needs this or a `team`.
+    /// Declares that the conversation belongs to no team. With teams, it needs this or a `team`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Teams)]
     teamless: bool = false, omitted if "is_default";
-    /// Lets the audience `users` react and write under `conversations.strict_teams`. Users of different teams then see
-    /// each other's names.
+    /// Lets the audience `users` react and write in a cluster with teams. Users of different teams then see each other's
+    /// names.
     #[set(groups: BackEnd, direct: Nobody, scope: Teams)]
     spans_teams: bool = false, omitted if "is_default";
     /// The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them.

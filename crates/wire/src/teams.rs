@@ -20,6 +20,14 @@ pub fn check_team(field: &str, team: &str) -> Result<(), ErrorReply> {
     check_text(field, team, TEAM_BYTES)
 }
 
+/// Why a team for which [`has_outer_space`] holds is not given to an account or a conversation.
+pub const OUTER_SPACE: &str = "`team` has a space at its start or end, and could never be corrected";
+
+/// Such an id looks like another team's. Accounts and conversations that already have it keep it.
+pub fn has_outer_space(team: &str) -> bool {
+    team.trim() != team
+}
+
 /// Whether both ids name the same team. Two users without a team are not in the same team.
 pub fn is_same_team(one: &str, other: &str) -> bool {
     !one.is_empty() && one == other

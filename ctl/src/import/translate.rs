@@ -10,7 +10,7 @@ use tertulia_wire::{
     EventKind, Open,
     client::{ErrorReply, SettingsChange},
     cluster::{ImportAction, ImportEntry, ImportKey, ImportProfile, Imported, MessageName},
-    teams::check_team,
+    teams::{OUTER_SPACE, check_team, has_outer_space},
 };
 
 use crate::lines::{
@@ -127,6 +127,9 @@ impl Translator {
         }
         let Some(team) = team.map(|it| it.0).or_else(|| self.default_team.clone()) else { return Ok(None) };
         check_team("team", &team).map_err(reason)?;
+        if has_outer_space(&team) {
+            return Err(OUTER_SPACE.to_owned());
+        }
         if team.trim() != team && !self.is_export {
             return Err("`team`: has a space at its start or end".to_owned());
         }

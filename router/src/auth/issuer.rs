@@ -12,8 +12,8 @@ use tertulia_wire::{
 };
 
 use super::{
-    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, purpose, sign_in,
-    token::Token, token_key::TokenKey,
+    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, purpose,
+    sign_in, token::Token, token_key::TokenKey,
 };
 
 pub(super) struct Issuer {

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use super::{TokenError, token::Token};
 
-const SIGN_IN: &[&str] = &["access", "access_token", "accesstoken", "at+jwt", "bearer", "dpop", "id", "id_token", "jwt"];
+const SIGN_IN: &[&str] =
+    &["access", "access_token", "accesstoken", "at+jwt", "bearer", "dpop", "id", "id_token", "jwt"];
 
 /// The values that a claim may have if it is there. The first four are where Flask-JWT-Extended, Django's Simple JWT,
 /// Cognito and Keycloak say what a token is for. `sts` is the status of Clerk's session.

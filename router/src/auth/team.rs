@@ -6,7 +6,7 @@ use tertulia_wire::{
     Trace,
     client::{ErrorCode, ErrorReply},
     cluster::ProfileRecord,
-    teams::team_record,
+    teams::{OUTER_SPACE, has_outer_space, team_record},
 };
 use tokio::time::Instant;
 
@@ -30,6 +30,7 @@ impl TeamClaim {
     /// Why the token is refused for an account with [this team](ProfileRecord::team).
     pub fn refusal(&self, stored: Option<&str>) -> Option<ErrorReply> {
         let why = match (self, stored) {
+            (Self::Named(team), None) if has_outer_space(team) => OUTER_SPACE,
             (Self::NotNeeded, _) | (Self::NotRead, Some(_)) | (Self::Absent, Some("")) | (Self::Named(_), None) => {
                 return None;
             }

@@ -26,7 +26,6 @@ pub(super) struct Rules {
     pub lists: Vec<NamedList>,
     pub new_users: NewUsersConfig,
     pub hook: Option<Arc<Hook>>,
-    pub hides_user_streams: bool,
 }
 
 pub(super) struct NamedList {
@@ -51,7 +50,7 @@ impl Rules {
             lists.push(NamedList { rule: format!("list:{name}"), action: it.action, reason: it.reason.clone(), list });
         }
         lists.sort_by_key(|it| Reverse(it.action));
-        Ok(Self { lists, new_users: config.new_users, hook, hides_user_streams: config.hide_user_streams })
+        Ok(Self { lists, new_users: config.new_users, hook })
     }
 }
 

@@ -22,6 +22,7 @@ struct Inner {
     former_ids: Vec<UserId>,
     team: Option<String>,
     grants: Grants,
+    is_bot: bool,
 }
 
 impl Restrictions {
@@ -35,6 +36,7 @@ impl Restrictions {
             former_ids: fields.former_ids.clone(),
             team: profile.team().map(str::to_owned),
             grants: fields.grants.clone(),
+            is_bot: fields.bot,
         };
         Self((read != Inner::default()).then(|| Arc::new(read)))
     }
@@ -55,6 +57,10 @@ impl Restrictions {
     /// Empty if the user has none.
     pub(super) fn team(&self) -> &str {
         self.0.as_ref().and_then(|it| it.team.as_deref()).unwrap_or_default()
+    }
+
+    pub(super) fn is_bot(&self) -> bool {
+        self.0.as_ref().is_some_and(|it| it.is_bot)
     }
 
     pub(super) fn has_sanctions(&self) -> bool {

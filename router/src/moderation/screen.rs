@@ -79,8 +79,8 @@ impl Screen<'_> {
         self.restrictions.writing(conversation, self.now_ms) == Writing::Free
     }
 
-    /// Whether only its sender may see a signal or a delta. Rules judge whole messages, so a stream is hidden if any
-    /// rule applies to its message.
+    /// Whether only its sender may see a signal or a delta. A stream that is never committed cannot be reported, so only a
+    /// bot's is shown. Rules judge whole messages, so that is hidden too if any rule applies to its message.
     pub fn hides(&self, live: &LiveCall) -> Result<bool, ErrorReply> {
         match (&live.action, self.restrictions.writing(live.conversation, self.now_ms)) {
             (LiveAction::List, _) => Ok(false),
@@ -88,7 +88,7 @@ impl Screen<'_> {
             (LiveAction::Append(_), Writing::Free) => {
                 let rules = self.moderation.0.rules.get();
                 let is_new = self.restrictions.new_until_ms(rules.new_users.period_ms, self.now_ms).is_some();
-                Ok(is_new || rules.hides_user_streams || rules.hook.is_some() || !rules.lists.is_empty())
+                Ok(!self.restrictions.is_bot() || is_new || rules.hook.is_some() || !rules.lists.is_empty())
             }
             (_, writing) => Ok(writing != Writing::Free),
         }

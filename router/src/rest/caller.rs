@@ -161,9 +161,7 @@ impl AsUser {
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: Some(identity.sign_in) };
         let call = Caller { user: identity.user, session: None, authority: Authority::Member, origin };
         let left = parts.extensions.get::<AllowanceCell>().cloned();
-        if api.shared.moderation.conversations().blinds_ids() {
-            parts.extensions.insert(super::extract::Blinded);
-        }
+        parts.extensions.insert(super::extract::Blinded);
         Ok(Self { identity, call, restrictions, api: api.clone(), trace, left })
     }
 }

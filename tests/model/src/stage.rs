@@ -75,9 +75,7 @@ impl Stage {
             if strangers != Strangers::Outsiders {
                 return small();
             }
-            let strict =
-                small().set("conversations.strict_teams", true).set("conversations.forwards_need_source", true);
-            strict.set("conversations.teams", "from_token")
+            small().set("conversations.forwards_need_source", true).set("conversations.teams", "from_token")
         };
         let mut builder = observers
             .configure(base())

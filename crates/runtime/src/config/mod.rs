@@ -13,6 +13,7 @@ mod read;
 mod secret_files;
 mod sections;
 mod tree;
+mod upgrade;
 mod values;
 
 use std::{
@@ -70,8 +71,8 @@ fn refuse_misspelt(tree: &Node, name: &str, folder: &Path) -> Result<(), ConfigE
     if may_be_a_service || trial.overlay_variable(&right, "").is_err() {
         return Ok(());
     }
-    // Errors in the secrets' files are ignored here, because loading reports them later.
-    let _unread = secret_files::fill(&mut trial, folder);
+    // These errors are ignored here, because loading reports them later.
+    let _unread = (upgrade::drop_removed_keys(&mut trial), secret_files::fill(&mut trial, folder));
     let is_key = match Config::deserialize(Reader::new(&trial)) {
         Ok(_) => true,
         Err(error) => {
@@ -214,6 +215,7 @@ impl Config {
         for flag in sets {
             tree.overlay_flag(flag)?;
         }
+        upgrade::drop_removed_keys(&mut tree)?;
         let files = secret_files::fill(&mut tree, folder)?;
         let mut config = Self::deserialize(Reader::new(&tree)).map_err(|error| ConfigError {
             origin: error.origin.unwrap_or_else(|| ValueOrigin::File(file.clone())),

@@ -2,6 +2,7 @@ mod auth;
 mod desk;
 mod push_apps;
 mod reference;
+mod upgrade;
 mod webhooks;
 
 use std::path::Path;
@@ -57,6 +58,23 @@ fn a_team_or_a_locked_name_never_comes_from_a_claim_that_users_write() {
     for set in ["profiles.users_edit=custom", "auth.issuers.a.team_claim=unsafe_metadata.team"] {
         assert!(refused(SMALLEST, &[], &[KEYS, NAME, set]).contains("users can write the claim"), "{set}");
     }
+}
+
+#[test]
+fn a_team_claim_without_teams_is_refused() {
+    let issuer = ["auth.issuers.a.public_key_file=a.pem", "auth.issuers.a.team_claim=team"];
+    assert!(refused(SMALLEST, &[], &issuer).contains("conversations.teams is not set"));
+    for teams in ["from_token", "off"] {
+        assert!(read(SMALLEST, &[("TERTULIA__CONVERSATIONS__TEAMS", teams)], &issuer).is_ok(), "{teams}");
+    }
+}
+
+#[test]
+fn users_create_groups_only_if_they_open_direct_conversations_or_it_is_set() {
+    let creates = |sets: &[&str]| read(SMALLEST, &[], sets).unwrap().conversations.lets_users_create_groups();
+    let closed = "conversations.users_open_direct=false";
+    assert!(creates(&[]) && !creates(&[closed]));
+    assert!(creates(&[closed, "conversations.users_create_groups=true"]));
 }
 
 #[test]

@@ -80,7 +80,9 @@ fn flask_access_tokens_are_accepted_and_refresh_tokens_are_rejected() {
 fn a_token_for_another_purpose_or_of_a_pending_sign_in_is_refused() {
     let verifier = verifier([with_secret(SECRET)]).unwrap();
     let with = |claim: &str, value: &str| user(&verifier, &hs256(None, json!({"sub": "1", claim: value}), SECRET));
-    for (claim, value) in [("type", "email_verification"), ("token_type", "reset"), ("typ", "Offline"), ("sts", "pending")] {
+    for (claim, value) in
+        [("type", "email_verification"), ("token_type", "reset"), ("typ", "Offline"), ("sts", "pending")]
+    {
         assert_eq!(with(claim, value), Err(TokenError::Purpose { claim, value: value.to_owned() }));
     }
     for (claim, value) in [("type", "access"), ("token_use", "id"), ("typ", "Bearer"), ("sts", "active")] {
@@ -106,7 +108,8 @@ fn an_issuer_can_require_the_values_of_claims() {
 
 #[test]
 fn a_token_whose_times_are_in_milliseconds_is_refused() {
-    let (verifier, key) = (verifier([with_secret(SECRET)]).unwrap(), EncodingKey::from_secret(SECRET.as_bytes()).unwrap());
+    let (verifier, key) =
+        (verifier([with_secret(SECRET)]).unwrap(), EncodingKey::from_secret(SECRET.as_bytes()).unwrap());
     for (claim, claims) in [
         ("exp", json!({"sub": "1", "exp": NOW_MS - 86_400_000})),
         ("exp", json!({"tertulia_room": "01JAAAAAAAAAAAAAAAAAAAAAAA", "exp": NOW_MS})),

@@ -7,6 +7,7 @@ use tertulia_wire::{
     Custom, Open,
     client::{ErrorCode, Profile, ProfileChange, ProfileFieldsChange, WhoAddsMe},
     cluster::{ProfileRecord, SetProfile},
+    teams,
 };
 use utoipa::ToSchema;
 
@@ -145,11 +146,8 @@ pub async fn change_user_as_app(
     if team.is_some() && teamless == Some(true) {
         return Err(Problem::new(ErrorCode::BadRequest, "expected `team` or `teamless`, not both"));
     }
-    if app.moderation().conversations().has_strict_teams() && team.as_ref().is_some_and(|it| it.trim() != it) {
-        return Err(Problem::new(
-            ErrorCode::BadRequest,
-            "`team` has a space at its start or end, and could never be corrected",
-        ));
+    if team.as_deref().is_some_and(teams::has_outer_space) {
+        return Err(Problem::new(ErrorCode::BadRequest, teams::OUTER_SPACE));
     }
     let profile = ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom };
     profile.validate()?;

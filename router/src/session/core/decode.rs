@@ -1,4 +1,4 @@
-//! Turns a client's input into commands. Ids that come without their texts may be [blinded](Blinding).
+//! Turns a client's input into commands. Ids that come without their texts are [blinded](Blinding).
 
 use tertulia_shard_map::Blinding;
 use tertulia_wire::client::{self, Command, CommandId, ErrorReply};
@@ -8,7 +8,7 @@ use super::{Core, Effect, Now, Phase};
 impl Core {
     /// Decodes a text or binary frame and handles its commands.
     pub fn frame(&mut self, frame: &[u8], now: Now, effects: &mut Vec<Effect>) {
-        let (decoded, blinding) = self.decode(|| client::decode_commands(self.format, frame));
+        let (decoded, blinding) = Blinding::read(|| client::decode_commands(self.format, frame));
         match decoded {
             Ok(commands) => {
                 for decoded in commands {
@@ -35,15 +35,10 @@ impl Core {
         now: Now,
         effects: &mut Vec<Effect>,
     ) {
-        match self.decode(decode) {
+        match Blinding::read(decode) {
             (Ok(command), blinding) => self.command(Some(id), unblinded(command, &blinding), now, effects),
             (Err(error), _) => self.send_error(Some(id), error, effects),
         }
-    }
-
-    fn decode<T>(&self, decode: impl FnOnce() -> T) -> (T, Blinding) {
-        let blinds = self.shared.moderation.conversations().blinds_ids();
-        if blinds { Blinding::read(decode) } else { (decode(), Blinding::default()) }
     }
 }
 

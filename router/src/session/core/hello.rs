@@ -178,7 +178,7 @@ impl Core {
             slots: Some(policy.slots),
             uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),
-            users_create_groups: (!conversations.users_create_groups).then_some(false),
+            users_create_groups: (!conversations.lets_users_create_groups()).then_some(false),
             users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
             encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
             locked_profile_fields: self.shared.moderation.locked_fields().map(|it| it.as_str().to_owned()).collect(),

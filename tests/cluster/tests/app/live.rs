@@ -12,7 +12,7 @@ use tertulia_test_support::{
 use tertulia_wire::client::{Command, ErrorCode, Push, Reply};
 
 use crate::{
-    fixtures::commands::about,
+    fixtures::{bots::make_bot, commands::about},
     safety::moderation::{API_KEY, API_KEY_HASH},
 };
 
@@ -83,9 +83,14 @@ async fn each_rule_hides_a_users_stream(cluster: &Cluster, reader: &mut Actor) {
         let log = cluster.log(Member::Router(2));
         log.lines().filter(|line| line.contains("reloaded") && line.contains("[moderation]")).count()
     };
-    for (number, rule) in
-        ["", "hide_user_streams = true", "new_users.period_ms = 3600000", &hook, list].iter().enumerate()
-    {
+    let group = reader.create("no bot", "g", &[writer.user()]).await.conversation_id;
+    for command in signal_and_delta(group) {
+        assert_eq!(writer.call(command).await, Reply::Ok);
+    }
+    assert_eq!(shown(cluster, reader, group).await, ["ring"]);
+
+    make_bot(cluster, &mut writer).await;
+    for (number, rule) in ["", "new_users.period_ms = 3600000", &hook, list].iter().enumerate() {
         let draft = path.with_extension("new");
         std::fs::write(&draft, format!("{base}\n[moderation]\n{rule}\n")).unwrap();
         std::fs::rename(draft, &path).unwrap();

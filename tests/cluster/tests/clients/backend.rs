@@ -189,8 +189,6 @@ async fn the_marketplace_examples_back_end_controls_names_pictures_and_offers() 
         ("profiles.users_edit", ""),
         ("profiles.picture_hosts", "127.0.0.1"),
         ("conversations.users_open_direct", "false"),
-        ("conversations.users_use_pseudonyms", "false"),
-        ("conversations.users_create_groups", "false"),
     ];
     let stage = Stage::start_with("node", &settings).await;
     stage.run(Path::new("node"), &["tests/marketplace.mjs"]).await;
@@ -204,8 +202,6 @@ async fn the_matching_example_passes_its_tests_against_a_cluster() {
         ("profiles.users_edit", ""),
         ("profiles.picture_hosts", ""),
         ("conversations.users_open_direct", "false"),
-        ("conversations.users_use_pseudonyms", "false"),
-        ("conversations.users_create_groups", "false"),
         ("webhooks.events", "message.unread"),
         ("webhooks.unread_after_ms", "1000"),
     ];

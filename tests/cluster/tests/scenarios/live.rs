@@ -6,7 +6,7 @@ use tertulia_test_support::actor::Actor;
 use tertulia_wire::client::{ErrorCode, Push, Reply};
 
 use super::stage::Stage;
-use crate::fixtures::commands::about;
+use crate::fixtures::{bots::make_bot, commands::about};
 
 /// The next signal or delta has these fields. REST has no pushes.
 async fn hears(actor: &mut Actor, fields: Value) {
@@ -47,6 +47,7 @@ pub async fn signals_reach_all_members_or_the_named_ones(stage: &Stage<'_>) {
 
 pub async fn a_stream_is_shown_until_it_is_committed_or_cancelled(stage: &Stage<'_>) {
     let (mut ana, mut bea) = stage.two().await;
+    make_bot(stage.cluster, &mut ana).await;
     let question = bea.send(ana.user(), "q", "well?").await;
     let chat = question.conversation_id;
     for (temp_id, offset, text) in [("a", 0, "Sí 😀"), ("a", 4, "!"), ("b/c", 0, "No")] {

@@ -7,7 +7,7 @@ use crate::messaging::cache::{API_KEY, API_KEY_HASH};
 #[tokio::test]
 async fn the_page_follows_the_conversation_rules_set_by_the_back_end() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
-    let builder = builder.set("conversations.users_open_direct", false).set("conversations.users_create_groups", false);
+    let builder = builder.set("conversations.users_open_direct", false);
     let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
     let url = cluster.router_url(1);
     browser::run_tests("app.test.mjs", &[("TERTULIA_URL", url.as_str()), ("TERTULIA_API_KEY", API_KEY)]).await;

@@ -4,7 +4,7 @@ use tertulia_wire::client::PublicField;
 
 use super::{Check, NAME_BYTES_MAX};
 use crate::config::Config;
-use crate::config::{ApiKeyConfig, AuthConfig, ConfigError, IssuerConfig};
+use crate::config::{ApiKeyConfig, AuthConfig, ConfigError, IssuerConfig, Teams};
 
 const NOT_EMPTY: &str = "a non-empty string";
 
@@ -48,6 +48,11 @@ pub(super) fn check_trusted_claims(config: &Config, check: &Check<'_>) -> Result
                 let (key, why) = (format!("auth.issuers.{name}.{key}"), format!("users can write the claim `{claim}`"));
                 return check.refuse_because(&key, &why, "one that only your back end writes, such as in app_metadata");
             }
+        }
+        if issuer.team_claim.is_some() && config.conversations.teams == Teams::Unset {
+            let why = format!("{} is not set, so nothing would keep teams apart", Teams::KEY);
+            let expected = "that key to be \"from_token\", or \"off\" to ignore teams";
+            return check.refuse_because(&format!("auth.issuers.{name}.team_claim"), &why, expected);
         }
     }
     Ok(())

@@ -7,29 +7,23 @@ use tertulia_wire::client::{EncryptionPolicy, HistoryAccess};
 #[serde(deny_unknown_fields, default)]
 pub struct ConversationsConfig {
     pub users_open_direct: bool,
-    pub users_create_groups: bool,
-    pub users_use_pseudonyms: bool,
+    /// `None` follows `users_open_direct`.
+    pub users_create_groups: Option<bool>,
     pub users_require_encryption: bool,
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
     pub teams: Teams,
-    pub strict_teams: bool,
     pub forwards_need_source: bool,
 }
 
 impl ConversationsConfig {
-    pub const fn has_strict_teams(&self) -> bool {
-        self.strict_teams && self.teams.are_on()
+    pub fn lets_users_create_groups(&self) -> bool {
+        self.users_create_groups.unwrap_or(self.users_open_direct)
     }
 
     /// Whether there can be users who must not learn of each other.
     pub const fn has_strangers(&self) -> bool {
         !self.users_open_direct || self.teams.are_on()
-    }
-
-    /// Whether ids that users send without their texts are [blinded](tertulia_shard_map::Blinding).
-    pub const fn blinds_ids(&self) -> bool {
-        !self.users_use_pseudonyms || self.teams.are_on()
     }
 }
 
@@ -65,13 +59,11 @@ impl Default for ConversationsConfig {
     fn default() -> Self {
         Self {
             users_open_direct: true,
-            users_use_pseudonyms: true,
-            users_create_groups: true,
+            users_create_groups: None,
             users_require_encryption: true,
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
             teams: Teams::Unset,
-            strict_teams: false,
             forwards_need_source: false,
         }
     }

@@ -15,7 +15,6 @@ pub struct ModerationConfig {
     pub lists: BTreeMap<String, ListConfig>,
     pub new_users: NewUsersConfig,
     pub hook: HookConfig,
-    pub hide_user_streams: bool,
 }
 
 impl ModerationConfig {
@@ -87,7 +86,7 @@ pub struct HookConfig {
 
 impl Default for HookConfig {
     fn default() -> Self {
-        Self { url: None, secret: None, timeout_ms: 1_000, calls_max: 256, unanswered: Unanswered::Allow, names: false }
+        Self { url: None, secret: None, timeout_ms: 1_000, calls_max: 256, unanswered: Unanswered::Retry, names: false }
     }
 }
 

@@ -15,7 +15,7 @@ use super::{
 pub fn allow_start(config: ConversationsConfig, conversation: &Conversation, append: &Append) -> Result<(), Refusal> {
     let what = match (&append.action, append.direct_peer) {
         _ if append.authority == Authority::App || has_begun(conversation) => return Ok(()),
-        (Action::Create { .. }, _) if !config.users_create_groups => "create a group",
+        (Action::Create { .. }, _) if !config.lets_users_create_groups() => "create a group",
         (_, Some(peer)) if !config.users_open_direct && peer != append.sender => "open a direct conversation",
         _ => return Ok(()),
     };

@@ -7,7 +7,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{AudienceRight, ConversationSettings, RoomAudience, SettingsChange},
     cluster::{Action, Append, Authority, Refusal},
-    teams::is_same_team,
+    teams::{OUTER_SPACE, has_outer_space, is_same_team},
 };
 
 use super::{context::CommandContext, conversation::Conversation, direct::has_begun, rights::APP};
@@ -26,14 +26,17 @@ impl Conversation {
 
 /// Refuses a command that would bring in a user of another team. The refusal is the same as for an unknown user.
 pub fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    if !context.config.teams.are_on() {
+        return Ok(());
+    }
     let can_begin =
         append.direct_peer.is_some() || matches!(append.action, Action::Create { .. } | Action::OpenDirect(_));
     let (begins, is_user) = (can_begin && !has_begun(context.conversation), append.authority == Authority::Member);
     let adds = is_user && matches!(append.action, Action::Add { .. } | Action::Join { .. });
-    if context.config.has_strict_teams() && !is_user && !context.conversation.is_decided() {
+    if !is_user && !context.conversation.is_decided() {
         require_decision(append, begins)?;
     }
-    if !(begins || adds) || !context.config.teams.are_on() || append.is_imported() {
+    if !(begins || adds) || append.is_imported() {
         return Ok(());
     }
     append.people().ok_or(Refusal::NeedsPeople)?;
@@ -51,8 +54,7 @@ pub fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Re
     if crosses { Err(Refusal::NotFound) } else { Ok(()) }
 }
 
-/// Under `strict_teams`, refuses to start, add members to or import a conversation whose team the server would have to
-/// guess.
+/// Refuses to start, add members to or import a conversation whose team the server would have to guess.
 fn require_decision(append: &Append, begins: bool) -> Result<(), Refusal> {
     let why = match &append.action {
         _ if begins && is_given(append) => return Ok(()),
@@ -133,8 +135,8 @@ fn of_new(append: &Append) -> Option<String> {
 /// Adds `team` or `teamless` to the settings of a conversation that begins with this command.
 pub fn decide_first(context: &CommandContext<'_, '_>, append: &Append, change: &mut SettingsChange) {
     change.team = of_new(append);
-    // Under `strict_teams`, only users who are declared to have no team get this far without one.
-    let is_clear = change.team.is_none() && context.config.has_strict_teams();
+    // With teams, only users who are declared to have no team get this far without one.
+    let is_clear = change.team.is_none() && context.config.teams.are_on();
     change.teamless = given(append).find_map(|it| it.teamless).or(is_clear.then_some(true));
 }
 
@@ -154,19 +156,23 @@ pub fn allow_change(
     change: &SettingsChange,
     after: &ConversationSettings,
 ) -> Result<(), Refusal> {
-    let (own, is_strict) = (context.conversation.team(), context.config.has_strict_teams());
+    let own = context.conversation.team();
     let opens_to_all = change.audience.is_some() || change.audience_may.is_some() || change.spans_teams.is_some();
     let why = if !own.is_empty() && after.team != own {
         "a conversation's team cannot change"
     } else if after.teamless && !after.team.is_empty() {
         "a conversation has a `team` or `teamless`, not both"
-    } else if is_strict && own.is_empty() && append.authority == Authority::App && after.team.trim() != after.team {
-        "`team` has a space at its start or end, and could never be corrected"
+    } else if own.is_empty() && append.authority == Authority::App && has_outer_space(&after.team) {
+        OUTER_SPACE
     } else if append.is_imported() {
         return Ok(());
     } else if change.spans_teams == Some(true) && after.audience != RoomAudience::Users {
         "`spans_teams` has an effect only with the audience `users`"
-    } else if is_strict && opens_to_all && after.audience_may > AudienceRight::Read && is_for_reading(after) {
+    } else if context.config.teams.are_on()
+        && opens_to_all
+        && after.audience_may > AudienceRight::Read
+        && is_for_reading(after)
+    {
         "a room for all users is read-only, unless it has `spans_teams`: users of different teams would meet"
     } else {
         return Ok(());
@@ -174,11 +180,10 @@ pub fn allow_change(
     Err(Refusal::NotAllowed(why.into()))
 }
 
-/// Under `strict_teams`, the audience `users` may only read unless the room has `spans_teams`. This also applies to
-/// rooms that were created before `strict_teams` was turned on.
+/// With teams, the audience `users` may only read unless the room has `spans_teams`. This also applies to rooms that were
+/// created before teams were turned on.
 pub fn allow_audience(context: &CommandContext<'_, '_>, right: AudienceRight) -> Result<(), Refusal> {
-    let is_limited =
-        context.config.has_strict_teams() && context.conversation.settings.get().is_some_and(is_for_reading);
+    let is_limited = context.config.teams.are_on() && context.conversation.settings.get().is_some_and(is_for_reading);
     if is_limited && right > AudienceRight::Read {
         return Err(Refusal::NotAllowed("the room's audience may not do this".into()));
     }

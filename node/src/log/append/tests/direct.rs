@@ -20,7 +20,7 @@ fn bea(change: BlockChange) -> Request {
 
 #[test]
 fn users_barred_from_starting_conversations_write_in_those_the_app_opens() {
-    let config = ConversationsConfig { users_open_direct: false, users_create_groups: false, ..Default::default() };
+    let config = ConversationsConfig { users_open_direct: false, ..Default::default() };
     let mut lane = Lane { log: log().configured(config), details: Details::default() };
     let refused = |what| Refusal::NotAllowed(format!("only the app's back end can {what}"));
     let create = append(GROUP, ANA, "g", Action::Create { name: "us".to_owned(), users: vec![BEA] });

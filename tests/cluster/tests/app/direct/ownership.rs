@@ -75,7 +75,7 @@ async fn word_lists_the_moderation_hook_and_sanctions_apply_to_names() {
         .set("auth.api_keys.test", API_KEY_HASH);
     let builder = builder.set("moderation.lists.l.words", "support").set("moderation.lists.l.action", "mask");
     let builder = builder.set("moderation.hook.url", hook.url()).set("moderation.hook.secret", hook.secret());
-    let cluster = &builder.set("moderation.hook.names", true).set("moderation.hook.unanswered", "retry").start().await;
+    let cluster = &builder.set("moderation.hook.names", true).start().await;
     let ana = Caller::user(cluster, "ana").await;
     for (name, is_taken) in [("Ｓupport", false), ("Sup\u{202e}trop", false), ("Boss", false), ("Ana", true)] {
         assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": name })).await.0 == 200, is_taken, "{name}");

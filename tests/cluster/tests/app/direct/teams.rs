@@ -66,6 +66,7 @@ async fn a_token_must_have_its_accounts_team() {
         ("new", Some("a"), 403),
         ("bot", None, 200),
         ("bot", Some("b"), 401),
+        ("bea", Some(" b"), 401),
         ("bea", Some("b"), 200),
     ] {
         let user = with_token(cluster, id, team);
@@ -80,6 +81,7 @@ async fn a_token_must_have_its_accounts_team() {
     for change in [json!({ "team": "b", "name": "moved" }), json!({ "teamless": true })] {
         assert_eq!(app.ask("PATCH", "/users/ana", change).await.0, 403);
     }
+    assert_eq!(app.ask("PATCH", "/users/amy", json!({ "team": "a " })).await.0, 422);
     assert_eq!(each(&app.get("/directory/users").await["users"], "user_id"), ["abe", "ada", "ana", "bea", "bot"]);
     assert_eq!(each(&app.get("/directory/users?team=a").await["users"], "name"), ["abe", "ana"]);
     cluster.assert_no_errors();
@@ -285,14 +287,13 @@ async fn a_guessed_id_does_not_reveal_another_teams_group() {
 }
 
 #[tokio::test]
-async fn without_teams_a_setting_decides_whether_a_pseudonym_resolves_to_its_user() {
-    for is_allowed in [true, false] {
-        let cluster = &start(Cluster::builder().set("conversations.users_use_pseudonyms", is_allowed)).await;
-        let [.., ada] = people(cluster).await;
-        let note = json!({ "temp_id": "t", "content": "x", "mentions": [cluster.login_in_team("ana", None).user.pseudonym()] });
-        let notes = format!("{}/messages", path_of(&ada.ok("POST", "/users/ada/messages", note).await["message"]));
-        assert_eq!(ada.get(&notes).await.to_string().contains("\"ana\""), is_allowed);
-    }
+async fn a_pseudonym_does_not_resolve_to_its_user_without_teams_either() {
+    let cluster = &start(Cluster::builder()).await;
+    let [.., ada] = people(cluster).await;
+    let note =
+        json!({ "temp_id": "t", "content": "x", "mentions": [cluster.login_in_team("ana", None).user.pseudonym()] });
+    let notes = format!("{}/messages", path_of(&ada.ok("POST", "/users/ada/messages", note).await["message"]));
+    assert!(!ada.get(&notes).await.to_string().contains("\"ana\""));
 }
 
 #[tokio::test]

@@ -29,7 +29,6 @@ async fn fields_are_locked_and_moderated_as_the_access_page_says() {
             .set("moderation.hook.url", hook.url())
             .set("moderation.hook.secret", hook.secret())
             .set("moderation.hook.names", true)
-            .set("moderation.hook.unanswered", "retry")
     })
     .await;
     let (rows, mut faults) = (FieldTable::read().rows, Vec::new());

@@ -1,8 +1,6 @@
-//! `conversations.strict_teams`, and what `doctor` advises without it.
+//! The server never guesses a conversation's team.
 
 use super::*;
-
-const STRICT: &str = "conversations.strict_teams";
 
 async fn team_of_direct(app: &Caller<'_>, users: &str, settings: Value) -> Result<Value, u16> {
     let (status, mut opened) = app.ask("PUT", &format!("/direct/{users}"), json!({ "settings": settings })).await;
@@ -10,8 +8,8 @@ async fn team_of_direct(app: &Caller<'_>, users: &str, settings: Value) -> Resul
 }
 
 #[tokio::test]
-async fn with_strict_teams_the_back_end_must_name_the_team_when_it_is_ambiguous() {
-    let cluster = &start(Cluster::builder().set(TEAMS, "from_token").set(STRICT, true)).await;
+async fn the_back_end_must_name_the_team_when_it_is_ambiguous() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
     let (app, [ana, ..]) = (Caller::app(cluster), people(cluster).await);
     for (settings, expected) in [
         (json!({}), "forbidden"),
@@ -43,7 +41,7 @@ async fn with_strict_teams_the_back_end_must_name_the_team_when_it_is_ambiguous(
 
 #[tokio::test]
 async fn a_room_for_all_users_is_read_only_unless_it_spans_teams() {
-    let cluster = &start(Cluster::builder().set(TEAMS, "from_token").set(STRICT, true)).await;
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
     let (app, [ana, ..]) = (Caller::app(cluster), people(cluster).await);
     let settings = json!({ "teamless": true, "app_owned": true, "history": "all", "audience": "users" });
     let room = app.group("news", &[], settings).await;
@@ -57,20 +55,22 @@ async fn a_room_for_all_users_is_read_only_unless_it_spans_teams() {
 }
 
 #[tokio::test]
-async fn without_strict_teams_a_direct_chat_gets_its_first_users_team_and_doctor_counts_teamless_ones() {
-    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
-    let (app, [ana, ..]) = (Caller::app(cluster), people(cluster).await);
-    assert_eq!(team_of_direct(&app, "ana/ada", json!({})).await, Ok("a".into()));
-    assert_eq!(team_of_direct(&app, "ada/abe", json!({})).await, Ok("b".into()));
-    for (key, users, team) in [("1", "ada/ana", "b"), ("2", "abe/ada", "a")] {
-        assert_eq!(app.ok("PUT", &format!("/direct/{users}"), json!({ "key": key })).await["settings"]["team"], team);
-    }
-
+async fn a_group_from_before_teams_takes_no_members_and_doctor_counts_it_until_it_has_a_team() {
+    let cluster = &start(Cluster::builder()).await;
+    let app = Caller::app(cluster);
     let group = app.group("general", &[], json!({ "app_owned": true, "custom": { "team": "a" } })).await;
-    assert_eq!(app.code("POST", &format!("{group}/members"), json!({ "user_ids": ["ana"] })).await, "ok");
+    let add = async |user: &str| app.code("POST", &format!("{group}/members"), json!({ "user_ids": [user] })).await;
+    assert_eq!(add("ana").await, "ok");
+    for member in [Member::Router(1), Member::Node(1)] {
+        cluster.terminate(member).await;
+        cluster.start_with(member, &[(TEAMS, "from_token")]);
+    }
+    cluster.wait_ready().await;
+    let [ana, ..] = people(cluster).await;
+    assert_eq!(add("abe").await, "forbidden");
     let findings = || String::from_utf8_lossy(&cluster.ctl(&["doctor"]).stdout).into_owned();
     let (before, id) = (findings(), group.replace("/conversations/", ""));
-    assert!(before.contains(&format!(": 1, such as {id}")) && before.contains("strict_teams"), "{before}");
+    assert!(before.contains(&format!(": 1, such as {id}")), "{before}");
 
     // Giving it a team moves nothing in the list.
     let row = async |last_seq: u64| {
