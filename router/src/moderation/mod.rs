@@ -7,8 +7,8 @@
 //! - `hook`: asking the app's back end
 //! - `load`, `list_file`: the rules from `[moderation]`, again at each change
 //!
-//! Invariants: without rules and sanctions a write costs three comparisons here. The app's back end is never screened. What users wrote
-//! is never logged.
+//! Invariants: without rules and sanctions a write costs three comparisons here. The app's back end is bound only by the sanctions of
+//! the user for whom it acts. What users wrote is never logged.
 //!
 //! Not here: carrying a decision out (`commands::screened`).
 

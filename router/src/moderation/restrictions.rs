@@ -41,6 +41,12 @@ impl Restrictions {
         Self((read != Inner::default()).then(|| Arc::new(read)))
     }
 
+    /// Only the sanctions, which also hold when the back end acts for the user. `None` if there are none.
+    pub fn sanctions_of(profile: &ProfileRecord, now_ms: i64) -> Option<Self> {
+        let sanctions = profile.fields.get()?.sanctions.in_force(now_ms);
+        (!sanctions.is_empty()).then(|| Self(Some(Arc::new(Inner { sanctions, ..Inner::default() }))))
+    }
+
     /// The error for a user who was barred from signing in when the profile was read.
     pub fn ban(&self) -> Option<ErrorReply> {
         self.0.as_ref()?.sanctions.ban(i64::MIN).map(Sanction::error)

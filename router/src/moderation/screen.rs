@@ -9,7 +9,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     MessageBody, ReactionChange, Trace,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
-    cluster::{Action, Append, LiveAction, LiveCall},
+    cluster::{Action, Append, Authority, LiveAction, LiveCall},
     decode_message,
     sanctions::Writing,
 };
@@ -79,13 +79,22 @@ impl Screen<'_> {
         self.restrictions.writing(conversation, self.now_ms) == Writing::Free
     }
 
+    /// Refuses a sanctioned user something that cannot be hidden from others.
+    pub fn require_unsanctioned(&self, conversation: ConversationId) -> Result<(), ErrorReply> {
+        match self.restrictions.writing(conversation, self.now_ms) {
+            Writing::Free => Ok(()),
+            Writing::Barred(sanction) => Err(sanction.error()),
+            Writing::Shadowed => Err(ErrorReply::new(ErrorCode::Forbidden, "`as_user` has a `shadow` sanction")),
+        }
+    }
+
     /// Whether only its sender may see a signal or a delta. A stream that is never committed cannot be reported, so only a
     /// bot's is shown. Rules judge whole messages, so that is hidden too if any rule applies to its message.
     pub fn hides(&self, live: &LiveCall) -> Result<bool, ErrorReply> {
         match (&live.action, self.restrictions.writing(live.conversation, self.now_ms)) {
             (LiveAction::List, _) => Ok(false),
             (_, Writing::Barred(sanction)) => Err(sanction.error()),
-            (LiveAction::Append(_), Writing::Free) => {
+            (LiveAction::Append(_), Writing::Free) if live.authority == Authority::Member => {
                 let rules = self.moderation.0.rules.get();
                 let is_new = self.restrictions.new_until_ms(rules.new_users.period_ms, self.now_ms).is_some();
                 Ok(!self.restrictions.is_bot() || is_new || rules.hook.is_some() || !rules.lists.is_empty())

@@ -94,6 +94,7 @@ pub async fn ban_users_as_app(
         return app.command(as_user, command).await.map(Json);
     }
     app.allow(Resource::Ownership, &[("locked", true)])?;
+    app.require_unsanctioned(as_user, path.conversation_id).await?;
     let (kind, unreadable) = (command.type_name(), app.unreadable_in_ack(&command));
     let Planned::Ordered(Ordered::Event { mut append, body }) = plan(&app.caller(as_user), None, command)? else {
         return Err(Problem::internal());

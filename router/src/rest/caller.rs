@@ -13,7 +13,7 @@ use tertulia_runtime::{
     clock::unix_ms,
     config::{Access, PushConfig, Resource, Scope},
 };
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Trace,
     audit::Actor,
@@ -108,11 +108,33 @@ impl AsApp {
     pub async fn command<T: ReplyData>(&self, sender: Option<UserId>, command: Command) -> Result<T, Problem> {
         self.allow_command(&command)?;
         let (kind, unreadable) = (command.type_name(), self.unreadable_in_ack(&command));
-        let mut reply = self.ask().execute(&self.caller(sender), command).await;
+        // A stream is checked at its start, and can always be cancelled.
+        let is_under_way = match &command {
+            Command::AppendStream(delta) => delta.offset > 0,
+            other => matches!(other, Command::CancelStream(_)),
+        };
+        let sanctions = self.sanctions_of(sender.filter(|_| !is_under_way)).await?.map(|it| (Screener::default(), it));
+        let screen = sanctions.as_ref().map(|(without_rules, it)| without_rules.screen(it, unix_ms()));
+        let mut reply = ClusterAccess { screen, ..self.ask() }.execute(&self.caller(sender), command).await;
         if let Reply::Ack(ack) = &mut reply {
             unreadable.remove_from(&mut ack.message);
         }
         data_of(kind, reply)
+    }
+
+    /// Applies the user's sanctions to a write that is no [command](Self::command).
+    pub async fn require_unsanctioned(
+        &self,
+        sender: Option<UserId>,
+        conversation: ConversationId,
+    ) -> Result<(), Problem> {
+        let Some(sanctions) = self.sanctions_of(sender).await? else { return Ok(()) };
+        Ok(self.moderation().screen(&sanctions, unix_ms()).require_unsanctioned(conversation)?)
+    }
+
+    async fn sanctions_of(&self, sender: Option<UserId>) -> Result<Option<Restrictions>, Problem> {
+        let Some(user) = sender.filter(|it| *it != APP) else { return Ok(None) };
+        Ok(self.ask().profile(user).await?.and_then(|it| Restrictions::sanctions_of(&it, unix_ms())))
     }
 
     /// Acts with the app's rights, as a user or as the app itself.
@@ -125,7 +147,7 @@ impl AsApp {
     }
 
     /// Gives the audit log a conversation that the path does not name.
-    pub fn concerns(&self, conversation: tertulia_shard_map::ConversationId) {
+    pub fn concerns(&self, conversation: ConversationId) {
         self.pending_audit.act().iter_mut().for_each(|act| act.conversation = Some(conversation));
     }
 

@@ -42,6 +42,9 @@ pub async fn write_answer_as_app(
     Body(write): Body<AnswerWrite>,
 ) -> Result<Json<AnswerProgress>, Problem> {
     write.validate()?;
+    if write.claim {
+        app.require_unsanctioned(acting.as_user, conversation).await?;
+    }
     let (Caller { user, authority, .. }, action) = (app.caller(acting.as_user), LiveAction::Answer(write));
     let call = LiveCall { conversation, user, authority, origin: None, is_private: false, action };
     match app.ask().call(Key::Conversation(conversation), call).await? {

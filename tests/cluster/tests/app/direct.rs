@@ -1,6 +1,7 @@
 //! Who may talk to whom: `docs/reference/conversations.md`.
 
 mod app_data;
+mod as_user;
 mod encrypted;
 mod keyed;
 mod ownership;

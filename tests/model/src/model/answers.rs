@@ -63,6 +63,7 @@ impl Model {
         defined(self.reports.values().filter_map(|it| it.held.as_ref()).all(|it| it.edits != Some(no)))?;
         let (role, is_shadowed) = (self.append(actor, before.chat)?, self.mind_sanctions(actor, before.chat));
         self.mind_blocks(actor, before.chat);
+        self.mind_bans(actor, before.chat);
         self.refuse_if(role < lowest || is_shadowed || self.chats[&before.chat].is_continued, "forbidden");
         self.refuse_if(before.body.answer.is_none(), "not_found");
         let message = self.messages.get_mut(&no)?;

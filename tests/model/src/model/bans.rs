@@ -23,6 +23,12 @@ impl Model {
         self.accounts[&user].former.iter().chain([&user]).any(|it| self.chats[&chat].bans.contains_key(it))
     }
 
+    /// The back end cannot write for a user who is banned under their present id.
+    pub(super) fn mind_bans(&mut self, actor: Actor, chat: Chat) {
+        let is_outside = actor.is_backend && self.member(chat, actor.user).is_none();
+        self.refuse_if(is_outside && self.chats[&chat].bans.contains_key(&actor.user), "forbidden");
+    }
+
     pub(super) fn ban(&mut self, actor: Actor, chat: Chat, users: &[User], lifted_by: LiftedBy) -> Option<()> {
         let own = self.manage(actor, chat, Role::Admin)?;
         let people: Vec<User> =

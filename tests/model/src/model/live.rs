@@ -9,16 +9,18 @@ impl Model {
         let is_inside = actor.is_backend || self.member(chat, actor.user).is_some();
         let room = (actor.is_backend && only.is_none() && self.is_room(chat)).then_some(chat);
         self.refuse_if(is_inside && only.is_none() && room.is_none() && self.chats[&chat].is_large, "forbidden");
-        self.deliver(chat, room, |user| only.is_none_or(|only| only == user) && (!is_hidden || user == actor.user));
+        self.deliver(chat, room.filter(|_| !is_hidden), |user| {
+            only.is_none_or(|only| only == user) && (!is_hidden || user == actor.user)
+        });
         Some(())
     }
 
     /// The cluster has word lists, so every stream of a user's is hidden.
     pub(super) fn stream(&mut self, actor: Actor, chat: Chat) -> Option<()> {
-        self.allow_live(actor, chat)?;
+        let is_shadowed = self.allow_live(actor, chat)?;
         let room = (actor.is_backend && self.is_room(chat)).then_some(chat);
-        let is_hidden = !actor.is_backend || self.chats[&chat].is_large && room.is_none();
-        self.deliver(chat, room, |user| !is_hidden || user == actor.user);
+        let is_hidden = is_shadowed || !actor.is_backend || self.chats[&chat].is_large && room.is_none();
+        self.deliver(chat, room.filter(|_| !is_hidden), |user| !is_hidden || user == actor.user);
         Some(())
     }
 
@@ -27,6 +29,7 @@ impl Model {
         let role = self.append(Actor { is_on_behalf: true, ..actor }, chat)?;
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
         self.mind_blocks(actor, chat);
+        self.mind_bans(actor, chat);
         Some(self.mind_sanctions(actor, chat))
     }
 

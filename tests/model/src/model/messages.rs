@@ -107,6 +107,7 @@ impl Model {
         let role = self.contribute(actor, chat, Right::Write)?;
         self.refuse_if(writing.body.is_encrypted && self.chats[&chat].settings.refuses_ciphertext, "forbidden");
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
+        self.mind_bans(actor, chat);
         // A block would reveal that the stranger exists.
         if !is_to_stranger {
             self.mind_blocks(actor, chat);
@@ -231,7 +232,7 @@ impl Model {
     pub(super) fn delete(&mut self, actor: Actor, no: No) -> Option<()> {
         let message = self.messages.get(&no)?.clone();
         let role = self.contribute(actor, message.chat, Right::Read)?;
-        let is_admin = role >= Role::Admin && self.penalty(actor, message.chat).is_none();
+        let is_admin = role >= Role::Admin && (actor.is_backend || self.penalty(actor, message.chat).is_none());
         // Also what the sender has cleared, or wrote in the shadow under a former id.
         let was_granted =
             self.member(message.chat, actor.user).is_some_and(|it| it.reads_all || it.since <= message.at);
@@ -249,6 +250,7 @@ impl Model {
         let Message { chat, is_shadowed, .. } = self.target(actor, no)?;
         self.contribute(actor, chat, Right::React)?;
         self.mind_blocks(actor, chat);
+        self.mind_bans(actor, chat);
         let is_shadowed = self.mind_sanctions(actor, chat) || is_shadowed;
         self.temp_ids.insert((chat, actor.user, TempId::Of(self.now)));
         let reaction = Reaction { by: actor.user, is_shadowed, taken_back_at: None };
@@ -259,7 +261,9 @@ impl Model {
     pub(super) fn unreact(&mut self, actor: Actor, no: No, reaction: No) -> Option<()> {
         let chat = self.target(actor, no)?.chat;
         self.contribute(actor, chat, Right::React)?;
-        self.mind_blocks(actor, chat);
+        if !actor.is_backend {
+            self.mind_blocks(actor, chat);
+        }
         let is_shadowed = self.penalty(actor, chat) == Some(Penalty::Shadow);
         let reaction = self.messages.get_mut(&no)?.reactions.get_mut(&reaction).filter(|it| !it.is_shadowed)?;
         let is_there = reaction.by == actor.user && reaction.taken_back_at.is_none();

@@ -8,7 +8,7 @@ use crate::{
 
 impl Model {
     pub(super) fn penalty(&self, actor: Actor, chat: Chat) -> Option<Penalty> {
-        self.accounts[&actor.user].penalty(chat).filter(|_| !actor.is_backend)
+        self.accounts[&actor.user].penalty(chat).filter(|_| actor.user != User::App)
     }
 
     /// Refuses an actor who may not write. Returns whether the actor is shadowed.

@@ -61,9 +61,10 @@ impl Model {
     }
 
     pub(super) fn mind_blocks(&mut self, actor: Actor, chat: Chat) {
-        if let (Some(pair), false) = (chat.pair(), actor.is_backend) {
-            self.refuse_if(self.has_block(pair), "blocked");
-            self.refuse_if(self.chats[&chat].is_continued, "forbidden");
+        if let Some(pair) = chat.pair().filter(|_| actor.user != User::App) {
+            let (is_blocked, is_continued) = (self.has_block(pair), self.chats[&chat].is_continued);
+            self.refuse_if(is_blocked, "blocked");
+            self.refuse_if(is_continued && (is_blocked || !actor.is_backend), "forbidden");
         }
     }
 

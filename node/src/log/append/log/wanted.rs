@@ -45,9 +45,13 @@ impl Log {
             wanted.add(Lookup::LastMessages(key));
         }
         match request {
-            Request::Append(append) => wanted.append(append),
+            Request::Append(append) => {
+                wanted.ban_of_outsider(append.sender, append.authority);
+                wanted.append(append);
+            }
             Request::Mark(mark) => wanted.position(mark.read),
             Request::Live(live) => {
+                wanted.ban_of_outsider(live.user, live.authority);
                 live.action.users().iter().for_each(|user| wanted.member(*user));
                 if let LiveAction::Answer(write) = &live.action
                     && !self.answers.has(live, write)
@@ -108,6 +112,12 @@ impl Wanted<'_> {
     fn bans(&mut self, users: impl Iterator<Item = UserId>) {
         if self.conversation.ban_count > 0 {
             users.for_each(|user| self.add(Lookup::Ban(self.key_of(user))));
+        }
+    }
+
+    fn ban_of_outsider(&mut self, user: UserId, authority: Authority) {
+        if bans::is_for_outsider(self.conversation, user, authority) {
+            self.bans([user].into_iter());
         }
     }
 

@@ -14,6 +14,7 @@ use tertulia_wire::{
 use super::{
     commit::{DeliverTo, NewEvent},
     context::CommandContext,
+    conversation::Conversation,
     followers,
     group::{self, NotApplied},
     past,
@@ -26,6 +27,19 @@ use crate::store::PastChange;
 /// returns for the command.
 pub fn is_banned(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
     ids_of(append, user).any(|id| context.details.is_banned(context.id, id))
+}
+
+/// Whether the back end acts for somebody who is no member, and so may be banned.
+pub fn is_for_outsider(conversation: &Conversation, user: UserId, authority: Authority) -> bool {
+    authority == Authority::App && user != APP && conversation.member(user).is_none()
+}
+
+/// Keeps the back end from writing for a banned user.
+pub fn require_unbanned(context: &CommandContext<'_, '_>, user: UserId, authority: Authority) -> Result<(), Refusal> {
+    if is_for_outsider(context.conversation, user, authority) && context.details.is_banned(context.id, user) {
+        return Err(Refusal::NotAllowed("`as_user` is banned from this group".into()));
+    }
+    Ok(())
 }
 
 /// The ids whose bans the command depends on. A viewer's command comes with its sender's profile.

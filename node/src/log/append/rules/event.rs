@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    app_data,
+    app_data, bans,
     commit::{DeliverTo, NewEvent, commit},
     context::{CommandContext, Decision},
     deletion,
@@ -21,11 +21,9 @@ use super::{
 };
 
 pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
-    let deletes = matches!(append.action, Action::Delete { .. });
-    // A block does not stop users from deleting their own messages.
-    if !deletes && append.authority == Authority::Member && context.conversation.is_blocked() {
-        context.conversation.require_open()?;
-        return Err(Refusal::Blocked);
+    if reaches_others(append) {
+        context.conversation.require_unblocked(append.sender, append.authority)?;
+        bans::require_unbanned(context, append.sender, append.authority)?;
     }
     // The store applies a batch's edits before its reactions.
     if append.action.kind() == EventKind::Edit
@@ -140,6 +138,15 @@ pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_has
     }
     deletion::reopen(context, append.sender);
     Ok(commit(context, append, payload_hash, new))
+}
+
+/// Whether blocks and bans apply. They stop no deletion, no import, and nothing that the app removes or annotates.
+fn reaches_others(append: &Append) -> bool {
+    match append.action {
+        Action::Delete { .. } | Action::SetAppData { .. } => false,
+        Action::React { change: ReactionChange::Remove, .. } => append.authority == Authority::Member,
+        _ => !append.is_imported(),
+    }
 }
 
 /// Whether the event is hidden from all but its sender. Events that refer to a shadowed message are. Deleting a message

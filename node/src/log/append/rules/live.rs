@@ -11,6 +11,7 @@ use tertulia_wire::{
 
 use super::{
     answers::{OpenAnswers, Progress, is_erased},
+    bans,
     context::{CommandContext, Decision},
     conversation::Conversation,
     rights::Act,
@@ -28,6 +29,9 @@ pub fn decide(
     if conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
     }
+    if matches!(call.action, LiveAction::Signal { .. } | LiveAction::Append(_) | LiveAction::Answer(_)) {
+        bans::require_unbanned(context, call.user, call.authority)?;
+    }
     match &call.action {
         LiveAction::Signal { name, data, users } => {
             allow_writing(conversation, call.user, call.authority)?;
@@ -41,7 +45,12 @@ pub fn decide(
             recipients.retain(|user| !call.is_private || *user == call.user);
             let (name, data) = (name.clone(), data.clone());
             let signal = Signal { conversation_id: context.id, sender_id: call.user, name, data };
-            Ok(deliver(call, LivePush::Signal(signal), recipients, room(context, call).filter(|_| users.is_none())))
+            Ok(deliver(
+                call,
+                LivePush::Signal(signal),
+                recipients,
+                room(context, call).filter(|_| users.is_none() && !call.is_private),
+            ))
         }
         LiveAction::Append(part) => append(context, streams, call, part),
         LiveAction::Cancel { temp_id } => {
@@ -92,6 +101,7 @@ fn write_answer(
         return Ok(Decision::Known(CallReply::Writer(WriterState::Taken)));
     }
     context.conversation.require_open()?;
+    context.conversation.require_unblocked(call.user, call.authority)?;
     context.allow_plain_text(call.user)?;
     if let Some(turn) = write.turn.filter(|_| write.claim && !answers.has(call, write)) {
         if answers.is_busy(call, write) {
@@ -143,14 +153,11 @@ fn append(
 
 fn allow_writing(conversation: &Conversation, sender: UserId, authority: Authority) -> Result<(), Refusal> {
     conversation.require_open()?;
-    let is_user = authority == Authority::Member;
-    if is_user && conversation.is_closed() {
-        Err(Refusal::NotAllowed("the conversation is closed".into()))
-    } else if is_user && conversation.is_blocked() {
-        Err(Refusal::Blocked)
-    } else {
-        conversation.permit(conversation.relation(sender, authority), Act::Signal)
+    if authority == Authority::Member && conversation.is_closed() {
+        return Err(Refusal::NotAllowed("the conversation is closed".into()));
     }
+    conversation.require_unblocked(sender, authority)?;
+    conversation.permit(conversation.relation(sender, authority), Act::Signal)
 }
 
 /// Only the back end reaches a room's viewers.

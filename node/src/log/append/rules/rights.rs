@@ -254,6 +254,15 @@ impl Conversation {
         self.settings.get().is_some_and(|settings| settings.app_owned)
     }
 
+    /// Refuses the two users of a blocked conversation, also if the back end acts for one of them.
+    pub fn require_unblocked(&self, user: UserId, authority: Authority) -> Result<(), Refusal> {
+        if self.is_blocked() && (authority == Authority::Member || user != APP && self.member(user).is_some()) {
+            self.require_open()?;
+            return Err(Refusal::Blocked);
+        }
+        Ok(())
+    }
+
     /// Refuses a member's change of the name or settings if the app has locked them.
     pub fn require_unlocked(&self, append: &Append) -> Result<(), Refusal> {
         if append.authority == Authority::Member && self.settings.get().is_some_and(|settings| settings.locked) {

@@ -3,7 +3,7 @@
 use tertulia_wire::{
     EventKind, GroupBody, Open,
     client::{ConversationChange, ConversationSettings, Invitation, Pin, SettingsChange, TimerStart},
-    cluster::{Append, Authority, OPENED, Refusal},
+    cluster::{Action, Append, Authority, OPENED, Refusal},
     limits::{INVITATIONS_MAX, PINS_MAX},
     setting_access::Setter,
 };
@@ -127,11 +127,10 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
     if name.is_some() || invite.is_some() || withdraw.is_some() {
         return Err(Refusal::NotAllowed("a direct conversation has no name and no invitations".into()));
     }
-    if append.authority == Authority::Member && conversation.is_blocked() {
-        conversation.require_open()?;
-        return Err(Refusal::Blocked);
+    if append.is_imported() || !matches!(append.action, Action::Update(_)) {
+        return Ok(());
     }
-    Ok(())
+    conversation.require_unblocked(append.sender, append.authority)
 }
 
 fn allow_in_group(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
