@@ -63,15 +63,11 @@ BEGIN
             FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_seq, e_kind, e_at, e_target_seq, e_body)
                          AS e (slot, conversation, seq, kind, at, target, body) WHERE e.kind IN (@edit, @delete, @shadowed_edit, @shadowed_delete)
             LOOP
-                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, body, EXISTS (SELECT files_named(body)) AS has_files, '
+                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, EXISTS (SELECT files_named(body)) AS has_files, '
                                'poll_closed IS NOT NULL AND voter_count > 0 AS has_votes '
                                'FROM event_s%s WHERE conversation_id = $1 AND seq = $2', x.slot) INTO was USING x.conversation, x.target;
-                -- Files are kept, except under retention, of an answer (n), and where an erasure must leave none.
                 IF was.has_files THEN
-                    IF was.timer_s IS NOT NULL OR is_under_retention(x.slot, x.conversation) OR stored_field(was.body, 'n') IS NOT NULL
-                        OR belongs_to_somebody(x.slot, x.conversation) THEN
-                        PERFORM release_files(x.slot, x.conversation, ARRAY[x.target], x.at);
-                    END IF;
+                    PERFORM release_files(x.slot, x.conversation, ARRAY[x.target], x.at);
                 END IF;
                 IF x.kind IN (@delete, @shadowed_delete) THEN
                     EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3, reaction_emojis = NULL, reaction_counts = NULL, '

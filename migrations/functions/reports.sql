@@ -64,6 +64,15 @@ BEGIN
     $q$, p_slot) USING p_now, p_again, p_limit;
 END $$;
 
+-- A report is about to lose these copies of messages. A file of theirs goes unless another message names it.
+CREATE OR REPLACE FUNCTION release_reported_files(p_slot integer, p_report uuid, p_copies bytea[], p_now bigint) RETURNS void
+LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO expiry (slot, conversation_id, kind, file, due_at_ms)
+        SELECT DISTINCT p_slot, p_report, @released_file, file, p_now FROM unnest(p_copies) AS copy, files_named(copy) AS file
+        ON CONFLICT DO NOTHING;
+END $$;
+
 -- What has become of a claimed row. It names only what was done, because the report may have been resolved or erased meanwhile. p_told has the
 -- webhooks that are final, and p_ended says that the pending work is over. Work that remains is due at p_next, unless something has
 -- replaced the claim's p_again. Evidence whose time is over is dropped here.
@@ -92,6 +101,9 @@ BEGIN
     END IF;
     r.due_at_ms := CASE WHEN r.is_pending OR r.untold <> 0 THEN CASE WHEN r.due_at_ms = p_again THEN p_next ELSE least(r.due_at_ms, p_next) END
                         WHEN r.authors IS NOT NULL AND r.evidence_until_ms > p_now THEN r.evidence_until_ms END;
+    IF NOT r.is_pending AND r.evidence_until_ms <= p_now THEN
+        PERFORM release_reported_files(p_slot, p_id, r.messages || r.particulars, p_now);
+    END IF;
     EXECUTE format($q$
         UPDATE report SET untold = ($1).untold, removed = ($1).removed, at_conversation = ($1).at_conversation,
             at_temp_id = ($1).at_temp_id, is_pending = ($1).is_pending, message_id = ($1).message_id, failure = ($1).failure,
@@ -144,6 +156,10 @@ DECLARE
     about   bigint;
     besides bigint;
 BEGIN
+    -- The erasure itself deletes the user's own files.
+    PERFORM release_reported_files(p_slot, r.id, array_agg(m.message), (extract(epoch FROM now()) * 1000)::bigint)
+        FROM report r, unnest(r.authors, r.messages) AS m (author, message)
+        WHERE r.slot = p_slot AND r.subject_id = p_user AND m.author <> p_user GROUP BY r.id;
     -- Reports about the user lose all their text, and the user's held messages are never sent.
     EXECUTE format($q$
         UPDATE report SET comment = NULL, particulars = NULL, authors = NULL, messages = NULL, note = NULL

@@ -64,8 +64,7 @@ CREATE OR REPLACE FUNCTION rule_place(p_kind smallint, p_large boolean) RETURNS 
     SELECT p_kind + p_large::integer
 $$;
 
--- Whether a conversation has rules of its own, or a configured rule covers its kind. The name of the slot's cursor has the configured
--- rules: three times and three numbers, 0 for none.
+-- Nodes of the previous release call this.
 CREATE OR REPLACE FUNCTION is_under_retention(p_slot integer, p_conversation uuid) RETURNS boolean
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 BEGIN
@@ -259,8 +258,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- Those of the files that a message in these slots names, sent, scheduled or held. First it brings file_use up to date, by p_limit events at
--- most. NULL where that was not enough, or a slot is not here: nothing is known then.
+-- Those of the files that a message in these slots names, sent, scheduled, held or reported. First it brings file_use up to date, by p_limit
+-- events at most. NULL where that was not enough, or a slot is not here: nothing is known then.
 CREATE OR REPLACE FUNCTION files_in_use(p_slots integer[], p_files text[], p_limit integer) RETURNS text[]
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
@@ -275,9 +274,8 @@ BEGIN
         END IF;
         -- Before the log, to which a scheduled message goes.
         used := used || ARRAY(SELECT file FROM schedule m, files_named(m.body) AS file WHERE m.slot = s AND file = ANY (p_files))
-            || ARRAY(SELECT file FROM report r, files_named(r.particulars) AS file
-                     WHERE r.slot = s AND r.kind = 'held' AND (r.state = 'open' OR r.is_pending AND r.due_at_ms IS NOT NULL)
-                       AND file = ANY (p_files));
+            || ARRAY(SELECT file FROM report r, unnest(r.messages || r.particulars) AS copy, files_named(copy) AS file
+                     WHERE r.slot = s AND file = ANY (p_files));
         INSERT INTO file_use_cursor VALUES (s, '00000000-0000-0000-0000-000000000000') ON CONFLICT DO NOTHING;
         SELECT k.event_id INTO after FROM file_use_cursor k WHERE k.slot = s FOR UPDATE;
         WITH page AS MATERIALIZED (

@@ -46,7 +46,7 @@ impl Checks {
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
         checks
             .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
-        checks.extend(self.check_profiles().chain(self.check_forwards()).chain(self.config.former_defaults()));
+        checks.extend(self.check_profiles().chain(self.config.former_defaults()));
         checks
     }
 
@@ -77,13 +77,6 @@ impl Checks {
             false => "renew the certificate in router.tls_cert_file and router.tls_key_file",
         };
         Some(check_expiry("client TLS", self.client_tls.as_ref()?.expires_at(), fix))
-    }
-
-    fn check_forwards(&self) -> Option<Check> {
-        let conversations = self.config.conversations;
-        let found = "a removed guest can forward a team's files to another team";
-        (conversations.teams.are_on() && self.attachments.is_some() && !conversations.forwards_need_source)
-            .then(|| Check::warning("forwards", found, "set conversations.forwards_need_source = true"))
     }
 
     fn check_profiles(&self) -> impl Iterator<Item = Check> {

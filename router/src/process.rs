@@ -78,7 +78,7 @@ async fn dry_run(config: &Config, supervisor: &Supervisor) -> anyhow::Result<Vec
     StaffAuth::start(config, supervisor)?;
     ClientTls::start(config, supervisor)?;
     moderation::start(config, redis.clone(), supervisor)?;
-    Attachments::new(&config.attachments, config.conversations, supervisor)?;
+    Attachments::new(&config.attachments, supervisor)?;
     Ok(vec![redis.check_presence().await])
 }
 
@@ -130,7 +130,7 @@ pub async fn start(
     let moderation = moderation::start(config, redis.clone(), supervisor)?;
     let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis.clone())));
     let (held, meter) = (HeldBytes::new(HELD_BYTES_MAX), Meter::new());
-    let attachments = Attachments::new(&config.attachments, config.conversations, supervisor)?;
+    let attachments = Attachments::new(&config.attachments, supervisor)?;
     let shared = Arc::new(Shared {
         policy,
         verifier,

@@ -43,7 +43,7 @@ def test_who_joins_by_invitation_has_the_settings_and_replies_in_a_thread(phone)
     direct = bea.direct(ana.user_id())
     bea.forward(question.id, direct)
     [forwarded] = eventually("the forward", lambda: said(ana, direct))
-    assert (forwarded.text, forwarded.first_sender_id) == ("which?", ana.user_id())
+    assert (forwarded.text, forwarded.first_sender_id) == ("which?", bea.user_id())
     with pytest.raises(tertulia.TertuliaError.Refused, match="custom"):
         ana.send_message(group, tertulia.MessageDraft(text="x", custom="[1]"))
 

@@ -77,7 +77,6 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         PeerName::Router(_) => vec![
             ("attachments.bucket", if attachments.enabled { attachments.bucket.clone() } else { "off".to_owned() }),
             ("conversations.encryption", conversations.encryption.as_str().to_owned()),
-            ("conversations.forwards_need_source", conversations.forwards_need_source.to_string()),
             ("conversations.users_create_groups", conversations.lets_users_create_groups().to_string()),
             ("conversations.users_open_direct", conversations.users_open_direct.to_string()),
         ],

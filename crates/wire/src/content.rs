@@ -64,7 +64,7 @@ macro_rules! content_fields {
                 mentions: Vec<tertulia_shard_map::UserId> = "m", checked by check_mentions;
                 /// Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`.
                 mentions_all: bool = "l";
-                /// The sender and time of the original. The server does not check them.
+                /// Marks a forward. In an event, `sender_id` is always the event's own sender. The server does not check the time.
                 forwarded_from: Option<crate::content::ForwardedFrom> = "f";
                 /// The app's own data, stored and delivered unchanged.
                 custom: Option<crate::Custom> = "x", checked by check_own_data;

@@ -45,7 +45,10 @@ pub use self::{
     receipts::Receipts,
     uploads::{Link, Upload, UploadRequest},
 };
-pub use self::{path::uploader, receipts::source_of};
+pub use self::{
+    path::uploader,
+    receipts::{files_of_others, source_of},
+};
 use crate::background::spawn;
 
 /// The lifetime of a presigned URL.
@@ -72,11 +75,7 @@ struct Inner {
 
 impl Attachments {
     /// Returns `None` if attachments are disabled.
-    pub fn new(
-        config: &AttachmentsConfig,
-        rules: tertulia_runtime::config::ConversationsConfig,
-        supervisor: &Supervisor,
-    ) -> Result<Option<Self>, Unusable> {
+    pub fn new(config: &AttachmentsConfig, supervisor: &Supervisor) -> Result<Option<Self>, Unusable> {
         if !config.enabled {
             return Ok(None);
         }
@@ -92,7 +91,7 @@ impl Attachments {
             storage: Storage::new(config, keys.clone())?,
             keys,
             copies: Copies::new(supervisor.clone()),
-            receipts: Receipts::new(&config.receipt_key).for_rules(rules),
+            receipts: Receipts::new(&config.receipt_key),
             allowed: Allowed { types: config.content_types.clone(), max_bytes: config.max_bytes },
             cdn_base_url: config.cdn_base_url.as_deref().map(|url| url.trim_end_matches('/').to_owned()),
             sweep_interval: Duration::from_millis(config.sweep_interval_ms),

@@ -1,9 +1,12 @@
 //! Signed proofs that replace database rows: a ticket for an announced file, and a receipt for an uploaded one.
 
-use tertulia_runtime::config::{ConversationsConfig, Secret};
+use tertulia_runtime::config::Secret;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
+    Attachment,
     client::{ConversationRow, ErrorReply, Event, FileAttachment, HistoryPages, Reply},
+    cluster::{Action, Append, Authority},
+    forwarded_files,
     limits::{ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, CONTENT_TYPE_BYTES},
 };
 
@@ -24,7 +27,6 @@ const _: () = assert!(TICKET_BYTES <= ATTACHMENT_RECEIPT_BYTES, "every ticket ca
 #[derive(Clone)]
 pub struct Receipts {
     signer: Signer,
-    names_sources: bool,
 }
 
 /// The event that a receipt came with. It is not signed, because it is checked by reading that event.
@@ -32,6 +34,18 @@ pub fn source_of(receipt: &str) -> Option<(ConversationId, Seq)> {
     let (conversation, seq) = receipt.split_once('.')?.1.split_once('.')?;
     // Parse the seq as `i64`, because Postgres cannot take a larger one.
     Some((conversation.parse().ok()?, Seq::new(seq.parse::<i64>().ok()?.try_into().ok()?)))
+}
+
+/// The files of other users that a user's write forwards. Each needs a [source](source_of).
+pub fn files_of_others(append: &Append) -> Vec<Attachment> {
+    let (Action::Message { body } | Action::Edit { body, .. }, Authority::Member) = (&append.action, append.authority)
+    else {
+        return Vec::new();
+    };
+    let mut files = forwarded_files(body);
+    // A key without an uploader is of a file that the app hosts.
+    files.retain(|file| uploader(&file.key).is_some_and(|user| user != append.sender));
+    files
 }
 
 /// The type and size that the client declared before uploading a file.
@@ -51,12 +65,7 @@ pub struct Stored<'a> {
 
 impl Receipts {
     pub fn new(secret: &Secret) -> Self {
-        Self { signer: Signer::new(secret), names_sources: false }
-    }
-
-    /// With `conversations.forwards_need_source`, an event's receipts end in `.conversation.seq`. Clients only repeat them.
-    pub(super) fn for_rules(self, rules: ConversationsConfig) -> Self {
-        Self { names_sources: rules.forwards_need_source, ..self }
+        Self { signer: Signer::new(secret) }
     }
 
     pub(super) fn renew(&self, secret: &Secret) {
@@ -104,7 +113,7 @@ impl Receipts {
     }
 
     /// Adds receipts to an outgoing event's files. The sender needs them to edit the message, and readers to forward
-    /// it.
+    /// it. They end in `.conversation.seq`, which clients only repeat.
     pub fn add_to(&self, event: &mut Event) {
         self.add_to_files(event.sender_id, &mut event.attachments, Some((event.conversation_id, event.seq)));
     }
@@ -115,7 +124,7 @@ impl Receipts {
             let Some(uploader) = proven_uploader(sender, file) else { continue };
             let stored = Stored { key: &file.key, content_type: &file.content_type, size_bytes: file.size_bytes };
             let signature = self.receipt(uploader, stored);
-            let source = source.or_else(|| source_of(file.receipt.as_deref()?)).filter(|_| self.names_sources);
+            let source = source.or_else(|| source_of(file.receipt.as_deref()?));
             file.receipt = Some(match source {
                 Some((conversation, seq)) => format!("{signature}.{conversation}.{seq}"),
                 None => signature,

@@ -144,9 +144,8 @@ mod tests {
             bucket: "files".to_owned(),
             ..AttachmentsConfig::default()
         };
-        let attachments = Attachments::new(&config, Default::default(), &tertulia_runtime::tasks::Supervisor::new())
-            .unwrap()
-            .expect("they are enabled");
+        let attachments =
+            Attachments::new(&config, &tertulia_runtime::tasks::Supervisor::new()).unwrap().expect("they are enabled");
         assert_eq!(attachments.sweep_once(unix_ms()).await.unwrap(), 1);
         assert_eq!(deletions.load(Ordering::Relaxed), keys.len());
     }

@@ -1,24 +1,23 @@
-//! Checks that a user can still read the files that they forward, under `conversations.forwards_need_source`.
+//! Checks that a user can still read the files that they forward.
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::{
     Attachment,
     client::{ErrorCode, ErrorReply},
-    cluster::{Action, Append, Call, CallReply, HistoryRange, HistoryRead, Reader, Refusal},
-    decode_message, forwarded_files,
+    cluster::{Append, Call, CallReply, HistoryRange, HistoryRead, Reader, Refusal},
+    decode_message,
 };
 
 use super::{Failure, Outcome, Steps};
-use crate::attachments::{source_of, uploader};
+use crate::attachments::{files_of_others, source_of};
 
 impl Steps<'_> {
     /// The error for the first forwarded file of another user that is in no message which the sender can read.
     pub(super) async fn unreadable_source(&self, append: &Append) -> Result<Option<ErrorReply>, Failure> {
-        let (Action::Message { body } | Action::Edit { body, .. }) = &append.action else { return Ok(None) };
         // Files usually have the same source.
         let mut readable: Vec<Attachment> = Vec::new();
-        for file in forwarded_files(body).into_iter().filter(|it| uploader(&it.key) != Some(append.sender)) {
+        for file in files_of_others(append) {
             let is_among = |files: &[Attachment]| files.iter().any(|it| it.key == file.key);
             if let Some(source) = file.receipt.as_deref().and_then(source_of).filter(|_| !is_among(&readable)) {
                 readable.extend(self.files_at(source, Reader::Member(append.sender)).await?);

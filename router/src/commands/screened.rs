@@ -67,9 +67,7 @@ impl Screened {
     }
 
     pub(super) async fn carry_out(&self, steps: &Steps<'_>) -> Outcome {
-        let needs_sources = self.objection.moderation.conversations().forwards_need_source;
-        let unreadable = if needs_sources { steps.unreadable_source(&self.append).await } else { Ok(None) };
-        let (stop, masked) = match unreadable {
+        let (stop, masked) = match steps.unreadable_source(&self.append).await {
             Ok(None) => self.verdict(steps).await,
             Ok(Some(error)) => (Some(Stop::Forbidden(error)), None),
             Err(failure) => return Outcome::Failed(failure),

@@ -19,6 +19,7 @@ use super::{
     load::{NamedList, Rules},
     text::Folded,
 };
+use crate::attachments::files_of_others;
 
 const NEW_USER: &str = "new_user";
 
@@ -114,12 +115,6 @@ impl Screen<'_> {
         self.moderation.conversations().teams.are_on().then(|| self.restrictions.team())
     }
 
-    fn needs_sources(&self, append: &Append) -> bool {
-        self.moderation.conversations().forwards_need_source
-            && matches!(&append.action, Action::Message { body } | Action::Edit { body, .. }
-                if !tertulia_wire::forwarded_files(body).is_empty())
-    }
-
     /// Checks a write. Returns `None` if moderation has nothing to do.
     #[inline]
     pub fn examine(&self, append: &Append) -> Option<Box<Objection>> {
@@ -127,7 +122,7 @@ impl Screen<'_> {
             || self.restrictions.has_sanctions()
             || matches!(append.action, Action::Create { .. } | Action::Update(_))
             || self.may_name_strangers(append)
-            || self.needs_sources(append)
+            || !files_of_others(append).is_empty()
             || !self.restrictions.former_ids(&append.action).is_empty();
         if is_special { self.examine_closely(append) } else { None }
     }
@@ -198,7 +193,7 @@ impl Screen<'_> {
             || *asks_hook
             || !former_ids.is_empty()
             || self.may_name_strangers(append)
-            || self.needs_sources(append))
+            || !files_of_others(append).is_empty())
         .then(|| Box::new(objection))
     }
 }

@@ -63,7 +63,7 @@ scenarios![
     Anything rules::the_first_conditional_message_wins_and_its_retry_still_succeeds,
     Anything rules::slow_mode_holds_members_back_and_nobody_takes_the_apps_rights,
     Anything fields::a_thread_has_pages_a_count_and_unread_replies,
-    Anything fields::custom_fields_and_the_origin_of_a_forward_pass_through,
+    Anything fields::custom_fields_pass_through_and_a_forward_names_no_author,
     Anything fields::kept_state_reaches_the_users_devices_and_nobody_else,
     Anything lists::a_list_has_previews_mentions_and_a_badge,
     Anything lists::members_see_who_reacted,

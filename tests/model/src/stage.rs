@@ -75,7 +75,7 @@ impl Stage {
             if strangers != Strangers::Outsiders {
                 return small();
             }
-            small().set("conversations.forwards_need_source", true).set("conversations.teams", "from_token")
+            small().set("conversations.teams", "from_token")
         };
         let mut builder = observers
             .configure(base())

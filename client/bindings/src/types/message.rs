@@ -222,7 +222,7 @@ pub struct Message {
     /// Set on the first message of a thread.
     #[uniffi(default = None)]
     pub replies: Option<Replies>,
-    /// For forwarded messages: the original author.
+    /// Set for forwarded messages: who has forwarded it. The original author is not revealed.
     #[uniffi(default = None)]
     pub first_sender_id: Option<String>,
     /// For forwarded messages: the original time.

@@ -152,7 +152,7 @@ impl Block<'_> {
         let Message { content, thread, replies, event_id, .. } = self.message;
         let mut pins = self.thread.summary.iter().flat_map(|summary| &summary.settings.pinned);
         let remarks = [
-            content.forwarded_from.map(|from| format!("forwarded from {}", self.who(from.sender_id))),
+            content.forwarded_from.map(|_| "forwarded".to_owned()),
             content.mentions_all.then(|| "to all".into()),
             thread.map(|_| "in a thread".into()),
             replies.map(|it| format!("{} {}", it.count, if it.count == 1 { "reply" } else { "replies" })),

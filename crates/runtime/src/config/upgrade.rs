@@ -17,7 +17,13 @@ struct RemovedKey {
     step: &'static str,
 }
 
-const REMOVED_KEYS: [RemovedKey; 3] = [
+const REMOVED_KEYS: [RemovedKey; 4] = [
+    RemovedKey {
+        section: "conversations",
+        key: "forwards_need_source",
+        remaining: true,
+        step: "expect `forbidden` for a forward of a file whose message its sender cannot read",
+    },
     RemovedKey {
         section: "conversations",
         key: "strict_teams",

@@ -260,5 +260,7 @@ impl Event {
     /// Sets the content of a message or an edit.
     pub fn set_content(&mut self, body: MessageBody) {
         self.swap_content(&mut body.into());
+        // The stored author is only the forwarder's claim, and may be unknown to this conversation.
+        self.forwarded_from.iter_mut().for_each(|from| from.sender_id = self.sender_id);
     }
 }

@@ -165,7 +165,7 @@ async fn apps_on_the_typescript_client_share_settings_threads_and_drafts() {
     let mut caro = cluster.connect(2, "caro").await;
     ana.call("forward", json!({ "conversation_id": group, "seq": first.seq, "to": caro.user() })).await;
     let forwarded = message(&mut caro).await;
-    assert_eq!((forwarded.custom, forwarded.forwarded_from.unwrap().sender_id), (first.custom, first.sender_id));
+    assert_eq!((forwarded.custom, forwarded.forwarded_from.unwrap().sender_id), (first.custom, forwarded.sender_id));
 
     let later = |message, ms| json!({ "conversation_id": group, "message": message, "send_at_ms": now_ms() + ms });
     let temp_id = ana.call("schedule", later(json!("never"), HOUR_MS)).await;

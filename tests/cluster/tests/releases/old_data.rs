@@ -1,5 +1,6 @@
 //! Today's release reads the data of each earlier one: the samples that `tests/releases/README.md` describes.
 
+mod changes;
 mod clients;
 mod clusters;
 mod migrations;
@@ -115,6 +116,13 @@ fn read_json(file: &Path) -> Value {
 
 /// Compares a router's responses with those that the release gave, by the program in the unpacked archive.
 fn check_at(router_url: &str, files: &Path) {
+    // The samples with teams have only facts.
+    let file = files.join("expected.json");
+    if file.exists() {
+        let mut expected = read_json(&file);
+        changes::apply(&mut expected);
+        fs::write(file, expected.to_string()).expect("a file can be written");
+    }
     run(Command::new("python3").arg(files.join("check.py")).args(["--router", router_url]));
 }
 

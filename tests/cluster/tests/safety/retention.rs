@@ -17,7 +17,10 @@ use crate::{
         phone::Phone,
         tables::tables_with,
     },
-    messaging::search::finds,
+    messaging::{
+        cache::{API_KEY, API_KEY_HASH},
+        search::finds,
+    },
 };
 
 pub async fn texts(actor: &mut Actor, conversation: ConversationId) -> Vec<String> {
@@ -117,6 +120,46 @@ async fn an_expired_message_is_removed_from_the_store_and_devices_and_its_file_o
     ana.send_in(group, "newer", "newer").await;
     eventually("an expired message's file to go", async || (!curl(&[&of_last])).then_some(())).await;
     assert_eq!(ana.history(group).await.len(), 1);
+    cluster.ctl_ok(&["verify"]);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deleted_messages_file_cannot_be_forwarded_and_goes_once_no_report_has_it() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts().with_bucket();
+    let builder = builder.set("retention.file_grace_ms", 0).set("attachments.sweep_interval_ms", 1000);
+    let cluster = builder.set("reports.evidence_keep_days", 0).set("auth.api_keys.test", API_KEY_HASH).start().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
+    let notes = bea.send(bea.user(), "n", "notes").await.conversation_id;
+    let (mut photos, mut links) = (Vec::new(), Vec::new());
+    for name in ["deleted", "edited", "reported"] {
+        let group = ana.create(name, name, &[bea.user()]).await.conversation_id;
+        let sent = ana.make(send(group, json!({ "attachments": [upload(&cluster).await] }))).await;
+        links.push(link(&cluster, &sent, 0).await);
+        photos.push(bea.hear_event(sent.id).await);
+    }
+    let [deleted, edited, reported] = &photos[..] else { unreachable!() };
+    let report = json!({ "temp_id": "r", "conversation_id": reported.conversation_id, "message_id": reported.id, "reason": "spam" });
+    let report = rest(&cluster, "bea", "POST", "/v1/report/create", Some(report)).await;
+    ana.make(once("dm:edit", edited.conversation_id, json!({ "message_id": edited.id, "content": "no photo" }))).await;
+    for photo in [reported, deleted] {
+        ana.make(once("dm:delete", photo.conversation_id, json!({ "message_id": photo.id }))).await;
+    }
+    for photo in &photos {
+        let from = json!({ "sender_id": ana.user(), "created_at_ms": photo.created_at_ms });
+        let forward = send(notes, json!({ "attachments": photo.attachments, "forwarded_from": from }));
+        assert_eq!(bea.refused(forward).await.code, ErrorCode::Forbidden);
+    }
+
+    let kept = r#"tertulia_router_released_files_total{outcome="kept"}"#;
+    becomes("the reported file to be kept", 1.0, async || cluster.metric(Member::Router(1), kept).await).await;
+    let in_bucket = async || Vec::from_iter(links.iter().map(|link| curl(&[link])));
+    becomes("the others to go", vec![false, false, true], &in_bucket).await;
+    let path = format!("/v1/app/reports/{}/resolution", report["report_id"].as_str().unwrap());
+    let resolved = cluster.ask_as(API_KEY, Member::Router(1), "POST", &path, Some(r#"{"outcome": "dismissed"}"#)).await;
+    assert_eq!(resolved.unwrap().status, 200);
+    becomes("the reported file to go", vec![false; 3], &in_bucket).await;
     cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }

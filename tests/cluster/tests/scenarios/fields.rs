@@ -68,14 +68,17 @@ pub async fn a_thread_has_pages_a_count_and_unread_replies(stage: &Stage<'_>) {
     assert_eq!(page(&mut caro, &first, json!({})).await.0, ["", "one", "two"]);
 }
 
-pub async fn custom_fields_and_the_origin_of_a_forward_pass_through(stage: &Stage<'_>) {
+pub async fn custom_fields_pass_through_and_a_forward_names_no_author(stage: &Stage<'_>) {
     let (mut ana, mut bea) = stage.two().await;
     let conversation = ana.send(bea.user(), "m", "hello").await.conversation_id;
     let custom = json!({ "place": { "lat": 40.416_775_1, "tags": ["ñ\u{0}", null, true, -7] } });
     let from = json!({ "sender_id": bea.user(), "created_at_ms": 5 });
     let sent =
         ana.make(send(conversation, json!({ "content": "here", "custom": custom, "forwarded_from": from }))).await;
-    assert_eq!((json!(sent.custom), json!(sent.forwarded_from)), (custom, from));
+    assert_eq!(
+        (json!(sent.custom), json!(sent.forwarded_from)),
+        (custom, json!({ "sender_id": ana.user(), "created_at_ms": 5 }))
+    );
     assert_eq!(bea.hear_event(sent.id).await, sent);
     assert_eq!(bea.history(conversation).await[1], sent);
     ana.make(delete(&sent, "d")).await;

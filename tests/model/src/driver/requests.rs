@@ -41,7 +41,7 @@ impl Driver<'_> {
                 let message = self.message(step, chat, extras);
                 Request(if message["to"].is_null() { "dm:send" } else { "dm:send to" }, message)
             }
-            Action::Edit(no, ref extras) => Request("dm:edit", self.at_message(no, self.content(step.no, extras))),
+            Action::Edit(no, ref extras) => Request("dm:edit", self.at_message(no, self.content(step, extras))),
             Action::SetAppData(no) => {
                 once("set app data", self.at_message(no, json!({ "app_data": { "text": canary } })))
             }
@@ -196,14 +196,14 @@ impl Driver<'_> {
 
     /// A direct conversation that exists is named in both ways by turns.
     fn message(&self, step: &Step, chat: Chat, extras: &[Extra]) -> Value {
-        let content = self.content(step.no, extras);
+        let content = self.content(step, extras);
         match chat.peer_of(step.by).filter(|_| step.no.is_multiple_of(2) || !self.model.exists(chat)) {
             Some(peer) => with(content, json!({ "to": self.id(peer) })),
             None => self.in_chat(chat, content),
         }
     }
 
-    fn content(&self, no: No, extras: &[Extra]) -> Value {
+    fn content(&self, &Step { no, by, .. }: &Step, extras: &[Extra]) -> Value {
         let (names, canary) = (&self.names, self.names.text(no));
         let fields = |extra: &Extra| match *extra {
             Extra::File => json!({ "attachments": [names.attachments[&no]] }),
@@ -211,14 +211,13 @@ impl Driver<'_> {
                 let (seq, original) = (names.seqs.get(&original), &self.model.messages[&original]);
                 let as_received = |file: No| {
                     let mut file = names.attachments[&file].clone();
-                    if let Some(seq) = seq.filter(|_| self.model.has_teams()) {
+                    if let Some(seq) = seq {
                         let upload = file["receipt"].as_str().unwrap_or_default();
                         file["receipt"] = format!("{upload}.{}.{seq}", names.chat(original.chat)).into();
                     }
                     [file]
                 };
-                let from =
-                    json!({ "sender_id": self.id(original.actor.user), "created_at_ms": self.time(Time::Yesterday) });
+                let from = json!({ "sender_id": self.id(by), "created_at_ms": self.time(Time::Yesterday) });
                 json!({ "forwarded_from": from, "attachments": original.body.file.map(as_received) })
             }
             Extra::Thread(first) => json!({ "thread": names.ids[&first] }),

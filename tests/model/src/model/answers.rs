@@ -69,7 +69,7 @@ impl Model {
         let message = self.messages.get_mut(&no)?;
         message.body.answer = Some(answer);
         message.edits.push(Edit { by: actor.user, body: message.body.clone(), is_shadowed: false });
-        self.release_files(&before, before.body.file);
+        self.release_files(before.body.file);
         Some(())
     }
 }

@@ -46,20 +46,15 @@ impl Model {
         let before = self.messages[&no].clone();
         self.messages.entry(no).and_modify(how);
         if before.is_live() {
-            self.release_files(&before, before.edits.iter().filter_map(|it| it.body.file).chain(before.body.file));
+            self.release_files(before.edits.iter().filter_map(|it| it.body.file).chain(before.body.file));
         }
     }
 
     /// The message no longer names these files.
-    pub(super) fn release_files(&mut self, message: &Message, files: impl IntoIterator<Item = No>) {
-        if message.timer.is_some() || message.body.answer.is_some() || self.messages_kept(message.chat).is_some() {
-            self.release_now(files);
-        }
-    }
-
-    pub(super) fn release_now(&mut self, files: impl IntoIterator<Item = No>) {
+    pub(super) fn release_files(&mut self, files: impl IntoIterator<Item = No>) {
         for file in files {
-            let fate = if self.is_named(file) { Fate::StaysWhileNamed } else { Fate::Gone };
+            // A report also has the messages around the reported one, which the model does not follow.
+            let fate = if self.is_named(file) || !self.reports.is_empty() { Fate::StaysWhileNamed } else { Fate::Gone };
             self.files.entry(file).and_modify(|it| it.fate = it.fate.max(fate));
         }
     }

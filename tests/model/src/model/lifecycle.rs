@@ -88,7 +88,7 @@ impl Model {
         let files =
             Vec::from_iter(self.messages_in(chat).filter(|(_, it)| it.is_live()).filter_map(|(_, it)| it.body.file));
         self.messages.values_mut().filter(|it| it.chat == chat).for_each(|it| it.has_expired = true);
-        self.release_now(files);
+        self.release_files(files);
         old.part(&Vec::from_iter(old.members.keys().copied()), &[]);
         let Conversation { former_members, ever_followed, messages, is_continued, texts, .. } = old;
         let settings = Settings { team: old.settings.team, ..Settings::default() };

@@ -36,16 +36,12 @@ impl Model {
                     let is_of_others = original.body.file.is_some_and(|file| self.files[&file].uploader != actor.user);
                     it.lacks_source = !self.shows(actor.user, original);
                     defined(
-                        !it.lacks_source
-                            || self.has_teams()
-                                && !actor.is_backend
-                                && is_of_others
-                                && matches!(action, Action::Send(..)),
+                        !it.lacks_source || !actor.is_backend && is_of_others && matches!(action, Action::Send(..)),
                     )?;
                     defined(edits.is_none() && !extras.contains(&Extra::File))?;
                     // The bot and the app repeat nothing in another team.
                     defined(!self.has_teams() || self.team(actor.user).is_some() || original.chat == chat)?;
-                    (it.body.forwarded_from, it.body.file) = (Some(original.actor.user), original.body.file);
+                    (it.body.forwarded_from, it.body.file) = (Some(actor.user), original.body.file);
                 }
                 Extra::Thread(no) => {
                     defined(edits.is_none() && self.messages.get(&no)?.chat == chat)?;
@@ -211,7 +207,7 @@ impl Model {
         message.edits.push(Edit { by: actor.user, body: body.clone(), is_shadowed });
         if is_shadowed == before.is_shadowed {
             message.body = body;
-            self.release_files(&before, before.body.file);
+            self.release_files(before.body.file);
         }
         Some(())
     }
@@ -224,8 +220,9 @@ impl Model {
         self.refuse_if(before.is_live() && before.body.is_encrypted, "forbidden");
         let message = self.messages.get_mut(&no)?;
         message.body.app_data = Some(self.now);
-        message.edits.push(Edit { by: User::App, body: message.body.clone(), is_shadowed: before.is_shadowed });
-        self.release_files(&before, before.body.file);
+        let body = Body { forwarded_from: message.body.forwarded_from.and(Some(User::App)), ..message.body.clone() };
+        message.edits.push(Edit { by: User::App, body, is_shadowed: before.is_shadowed });
+        self.release_files(before.body.file);
         Some(())
     }
 

@@ -64,7 +64,7 @@ impl Story {
         let page = self.api.get(&self.merge_target, &path).await?;
         let messages: Value = items(&page["events"]).filter(|it| it["kind"] == "message").cloned().collect();
         same("the forward", &shown(items(&messages)), &shown([&self.forward]))?;
-        same("the forward's author", &messages[0]["forwarded_from"]["sender_id"], &json!(self.owner.id))?;
+        same("the forwarder", &messages[0]["forwarded_from"]["sender_id"], &messages[0]["sender_id"])?;
         if self.file.is_some() {
             let link =
                 self.api.get(&self.merge_target, &format!("{path}/{}/attachments/0", self.forward["seq"])).await?;

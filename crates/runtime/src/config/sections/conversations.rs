@@ -13,7 +13,6 @@ pub struct ConversationsConfig {
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
     pub teams: Teams,
-    pub forwards_need_source: bool,
 }
 
 impl ConversationsConfig {
@@ -64,7 +63,6 @@ impl Default for ConversationsConfig {
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
             teams: Teams::Unset,
-            forwards_need_source: false,
         }
     }
 }

@@ -4,7 +4,12 @@ use super::{SMALLEST, read, refused};
 
 const RELEASED_FILE: &str = include_str!("../../../../../tests/releases/0.6.0/cluster.toml");
 /// Its lines whose values are gone, in the order in which they are refused.
-const GONE: [&str; 3] = ["strict_teams = false", "users_use_pseudonyms = true", "hide_user_streams = false"];
+const GONE: [&str; 4] = [
+    "forwards_need_source = false",
+    "strict_teams = false",
+    "users_use_pseudonyms = true",
+    "hide_user_streams = false",
+];
 const HOOK: [&str; 2] =
     ["moderation.hook.url=https://app.example/check", "moderation.hook.secret=whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"];
 

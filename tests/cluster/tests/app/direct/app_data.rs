@@ -123,8 +123,8 @@ async fn app_data_and_files_survive_an_edit_and_a_forwarded_copy_has_no_app_data
         (format!("{message}/app-data"), json!({ "temp_id": "a", "app_data": { "state": "accepted" } }));
     let edit = app.ok("PUT", &path, accepted.clone()).await["message"].take();
     assert_eq!(
-        [&edit["attachments"], &edit["link"], &edit["content"]],
-        [&sent["attachments"], &sent["link"], &sent["content"]]
+        [&edit["attachments"][0]["key"], &edit["link"], &edit["content"]],
+        [&sent["attachments"][0]["key"], &sent["link"], &sent["content"]]
     );
     let retry = data.ok("PUT", &path, accepted.clone()).await["message"].take();
     assert_eq!(

@@ -160,7 +160,7 @@ async fn members_at_second_router(cluster: &Cluster, bea: &Person<'_>, traces: &
 }
 
 /// At the second router, which has forgotten the id.
-async fn the_pseudonym_names_the_user(cluster: &Cluster, bea: &Person<'_>, traces: &Traces, pseudonym: &str) {
+async fn the_pseudonym_reveals_no_id(cluster: &Cluster, bea: &Person<'_>, traces: &Traces, pseudonym: &str) {
     let from = json!({ "sender_id": pseudonym, "created_at_ms": now_ms() });
     let named = json!({ "temp_id": "named", "content": "who?", "mentions": [pseudonym], "forwarded_from": from });
     let (block, messages) = (format!("/v1/blocks/{pseudonym}"), format!("{}/messages", conversation(&traces.direct)));
@@ -169,7 +169,7 @@ async fn the_pseudonym_names_the_user(cluster: &Cluster, bea: &Person<'_>, trace
     {
         let answer = cluster.ask_as(&bea.login.token, Member::Router(2), method, path, body.as_deref()).await.unwrap();
         assert!(answer.status < 300, "{method} {path}: {}", answer.body);
-        assert_eq!(answer.body.matches(pseudonym).count(), if body.is_some() { 2 } else { 0 }, "{}", answer.body);
+        assert_eq!(answer.body.matches("tertulia:").count(), usize::from(body.is_some()), "{}", answer.body);
     }
 }
 
@@ -349,7 +349,7 @@ async fn a_users_data_is_exported_and_erasure_leaves_none_of_it_in_the_cluster()
     assert_eq!(bea.get(&conversation(&traces.direct)).await["settings"]["custom"], json!({ "b": OTHERS }));
     let customs: Vec<&Value> = after.iter().filter_map(|event| event["settings"].get("custom")).collect();
     assert_eq!(json!(customs), json!([{}, {}, { "b": OTHERS }, { "b": OTHERS }]));
-    the_pseudonym_names_the_user(&cluster, &bea, &traces, pseudonym).await;
+    the_pseudonym_reveals_no_id(&cluster, &bea, &traces, pseudonym).await;
 
     // Neither the user's token nor the app's word brings the id back.
     assert_eq!(ask(&cluster, &ana.login.token, "GET", "/v1/profile", None).await.0, 403);
