@@ -255,7 +255,7 @@ async function readTheAuditLog(chat) {
 }
 
 async function manageAGroup(chat) {
-  const { conversation_id: group } = await chat.createGroup("Dogs", [1, 2]);
+  const { conversation_id: group } = await chat.createGroup("Dogs", [2], { as_user: 1 });
   await chat.renameGroup(group, "Big dogs", { as_user: 1 });
   await chat.updateConversation(group, { settings: { description: "Over 30 kg" } });
   const { name, settings } = await chat.getConversation(group);

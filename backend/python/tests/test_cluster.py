@@ -280,7 +280,7 @@ def read_the_audit_log(chat: Tertulia) -> None:
 
 
 def manage_a_group(chat: Tertulia) -> str:
-    group = chat.create_group("Dogs", [1, 2])["conversation_id"]
+    group = chat.create_group("Dogs", [2], as_user=1)["conversation_id"]
     chat.rename_group(group, "Big dogs", as_user=1)
     chat.update_conversation(group, {"settings": {"description": "Over 30 kg"}})
     conversation = chat.get_conversation(group)

@@ -131,8 +131,9 @@ impl From<Topic> for WebhookEvent {
 }
 
 impl WebhookEvent {
-    /// The default of `webhooks.events`. It never grows, so that an upgrade sends no unexpected events to a receiver.
-    pub const DEFAULT: [Self; 3] = [Self::MessageCreated, Self::UserFirstSeen, Self::DeliveryFailed];
+    /// The default of `webhooks.events`. A receiver that copies messages or users also learns when to delete them.
+    pub const DEFAULT: [Self; 5] =
+        [Self::MessageCreated, Self::MessageDeleted, Self::UserFirstSeen, Self::UserErased, Self::DeliveryFailed];
 }
 
 /// A job that sends a webhook.

@@ -77,10 +77,10 @@ settings! {
     #[set(groups: Members, direct: Members, scope: Conversations)]
     disappear_from: TimerStart = TimerStart::Sending;
     /// The server keeps events for this many days, at most 36,500. 0: as long as the cluster does.
-    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
+    #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
     retention_days: u32 = 0, checked by check_days;
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
-    #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
+    #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
     retention_messages: u32 = 0;
     /// What the conversation is to the app, such as `match` or `order`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Conversations)]
@@ -122,7 +122,7 @@ settings! {
     #[set(groups: Members, direct: Members, scope: Encryption)]
     encryption_on: bool = false;
     /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot
-    /// be turned off.
+    /// be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`.
     #[set(groups: BackEnd, direct: Nobody, scope: Ownership)]
     app_owned: bool = false, omitted if "std::ops::Not::not";
     /// The team that the conversation belongs to: up to 128 bytes. By default it is that of the first user who is named.
@@ -172,7 +172,7 @@ settings! {
     #[set(groups: BackEnd, direct: Nobody, scope: Rooms)]
     room_set: String = String::new(), checked by check_room_set,
         omitted if "String::is_empty";
-    /// Whether users can neither delete nor edit messages, nor set timers or retention. It turns a timer off. Erasure,
+    /// Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure,
     /// retention and the back end still remove messages.
     #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
     keeps_record: bool = false, omitted if "is_default";

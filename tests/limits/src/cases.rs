@@ -13,7 +13,6 @@ use crate::{
 
 // The docs state these, and no crate exports them.
 const DISAPPEAR_AFTER_S_MAX: usize = 365 * 86_400;
-const RETENTION_DAYS_MAX: usize = 36_500;
 const REPORTS_PAGE_MAX: usize = 200;
 const UPLOAD_BYTES: usize = 25 * 1024 * 1024;
 
@@ -167,7 +166,6 @@ pub const CASES: &[Case] = cases! {
         "change.settings.custom": CUSTOM_BYTES, Custom;
         "change.settings.custom": CUSTOM_DEPTH_MAX, Nested;
         "change.settings.disappear_after_s": DISAPPEAR_AFTER_S_MAX, Number;
-        "change.settings.retention_days": RETENTION_DAYS_MAX, Number;
         "change.settings.slow_mode_s": SLOW_MODE_S_MAX, Number;
     }
     "conversation:keep" {

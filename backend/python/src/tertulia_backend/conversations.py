@@ -241,9 +241,9 @@ class ConversationCalls(Api):
         as_user: UserId | None = None,
         temp_id: str | None = None,
     ) -> Event:
-        """`as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+        """`as_user` owns the group. Without it the app does, and the group needs no members.
 
-        With the setting `app_owned`, it has no owner and needs no members.
+        The event has its `conversation_id`.
         """
         body = {"name": name, "user_ids": texts(users), "conversation_id": conversation_id}
         return self._change("POST", "/conversations", {**body, "settings": settings}, as_user, temp_id)

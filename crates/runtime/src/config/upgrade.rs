@@ -1,6 +1,9 @@
 //! What a configuration that was written for the previous release needs: its keys that are gone, and its defaults that were unsafe.
 
-use tertulia_wire::cluster::Check;
+use tertulia_wire::{
+    WebhookEvent::{DeliveryFailed, MessageCreated, UserFirstSeen},
+    cluster::Check,
+};
 
 use super::{
     Config, ConfigError, Problem, Unanswered,
@@ -77,6 +80,11 @@ impl Config {
                 !conversations.users_open_direct && conversations.lets_users_create_groups(),
                 "conversations.users_create_groups = true",
                 "a user can keep reaching a former match in a group",
+            ),
+            (
+                self.webhooks.url.is_some() && self.webhooks.events == [MessageCreated, UserFirstSeen, DeliveryFailed],
+                "these webhooks.events",
+                "the receiver gets messages and users, but not their deletion",
             ),
         ];
         let warn = |(_, setting, effect)| {

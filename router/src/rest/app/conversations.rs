@@ -17,7 +17,7 @@ use crate::rest::{
 
 /// Create a group
 ///
-/// `as_user` becomes the owner. Without it, the first of `user_ids` does. With the setting `app_owned`, nobody does.
+/// `as_user` becomes the owner. Without it, the group has the setting `app_owned`, and no owner.
 #[utoipa::path(post, path = "/v1/app/conversations", tag = "App: conversations", params(ActingParams),
     request_body = NewConversation, responses((status = 201, description = "The event that created the group", body = Ack)))]
 pub async fn create_conversation_as_app(

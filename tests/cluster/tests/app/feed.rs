@@ -11,7 +11,10 @@ use tertulia_test_support::{
 use tokio::process::{Child, Command};
 
 use crate::{
-    fixtures::commands::{HOUR_MS, now_ms, set},
+    fixtures::{
+        back_end::keep_messages,
+        commands::{HOUR_MS, now_ms},
+    },
     messaging::cache::{API_KEY, API_KEY_HASH},
 };
 
@@ -78,7 +81,7 @@ async fn a_consumer_can_page_and_long_poll_the_feed_and_is_reset_after_retention
     })
     .await;
 
-    ana.make(set(group, json!({ "retention_messages": 1 }))).await;
+    keep_messages(cluster, group, 1).await;
     let page = after(cluster, &page, "&wait_s=10&types=conversation.trimmed").await;
     assert_eq!(page["records"][0]["data"], json!({ "conversation_id": group, "floor_seq": 2 }));
     let reset =

@@ -12,7 +12,10 @@ use tertulia_wire::{
     cluster::LEVEL,
 };
 
-use crate::fixtures::commands::{about, command, once, send, set};
+use crate::fixtures::{
+    back_end::keep_messages,
+    commands::{about, command, once, send},
+};
 
 const API_KEY: &str = "tertulia_test";
 const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
@@ -82,7 +85,7 @@ async fn a_long_backlog_of_a_large_group_is_counted(cluster: &Cluster) {
         Some([row.unread, preview.unread_visible, preview.unread_mentions, page.badge?])
     };
     becomes("the counts", Some([1007, 1006, 1, 1006]), &mut counts).await;
-    writer.make(set(group, json!({ "retention_messages": 5 }))).await;
+    keep_messages(cluster, group, 5).await;
     becomes("the counts after expiry", Some([1007, 4, 1, 4]), &mut counts).await;
 
     let mut phone = Actor::connect(cluster, 1, "large-reader", Transport::NativeJson).await;

@@ -12,7 +12,7 @@ use tertulia_test_support::{
 use tertulia_wire::client::{Command, ErrorCode, Push, Reply};
 
 use crate::{
-    fixtures::{bots::make_bot, commands::about},
+    fixtures::{back_end::make_bot, commands::about},
     safety::moderation::{API_KEY, API_KEY_HASH},
 };
 

@@ -14,6 +14,7 @@ use super::{
     retention::{curl, link, texts, upload},
 };
 use crate::fixtures::{
+    back_end::keep_messages,
     commands::{about, now_ms, once, schedule, send, set, update},
     tables::tables_with,
 };
@@ -135,11 +136,11 @@ async fn a_thread_goes_on_without_its_first_message(cluster: &Cluster) {
     let new_thread = send(group, json!({ "content": "what?", "thread": alone.id }));
     assert_eq!(late.refused(new_thread).await.code, ErrorCode::NotFound);
 
-    starter.make(set(group, json!({ "retention_messages": 2 }))).await;
+    keep_messages(cluster, group, 2).await;
     let row = format!("SELECT 1 FROM event WHERE id = '{:032x}'", first.id.to_u128());
     let sql = cluster.sql(1).await;
     becomes("the first message's row to go", 0, async || sql.execute(&row, &[]).await.unwrap()).await;
-    starter.make(set(group, json!({ "retention_messages": 0 }))).await;
+    keep_messages(cluster, group, 0).await;
     assert_eq!(threads(&mut starter, group).await, [(first.id, None, 1)]);
     assert_eq!(reply(&mut starter, &first, "three").await, ["one", "two", "three"]);
 }

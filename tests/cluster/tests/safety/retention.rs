@@ -13,6 +13,7 @@ use tertulia_wire::client::{ClientEventKind, ErrorCode, Event, Timer, TimerStart
 
 use crate::{
     fixtures::{
+        back_end::keep_messages,
         commands::{once, send, set},
         phone::Phone,
         tables::tables_with,
@@ -65,7 +66,8 @@ pub async fn link(cluster: &Cluster, message: &Event, index: usize) -> String {
 async fn an_expired_message_is_removed_from_the_store_and_devices_and_its_file_once_no_message_uses_it() {
     let builder = Cluster::builder().nodes(1).routers(2).stores(1).slots(16).long_timeouts().with_bucket();
     let builder = builder.set("retention.interval_ms", 200).set("retention.file_grace_ms", 0);
-    let cluster = builder.set("attachments.sweep_interval_ms", 1000).start().await;
+    let cluster =
+        builder.set("attachments.sweep_interval_ms", 1000).set("auth.api_keys.test", API_KEY_HASH).start().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let phone = Phone::new(&cluster, "bea").await;
@@ -113,8 +115,7 @@ async fn an_expired_message_is_removed_from_the_store_and_devices_and_its_file_o
     .await;
     assert!(curl(&[&forwarded]));
     let group = bea.create("g", "two at most", &[ana.user()]).await.conversation_id;
-    assert_eq!(ana.refused(set(group, json!({ "retention_messages": 1 }))).await.code, ErrorCode::Forbidden);
-    bea.make(set(group, json!({ "retention_messages": 1 }))).await;
+    keep_messages(&cluster, group, 1).await;
     let last = ana.make(send(group, json!({ "attachments": [upload(&cluster).await] }))).await;
     let of_last = link(&cluster, &last, 0).await;
     ana.send_in(group, "newer", "newer").await;

@@ -6,7 +6,7 @@ use tertulia_test_support::actor::Actor;
 use tertulia_wire::client::{ErrorCode, Push, Reply};
 
 use super::stage::Stage;
-use crate::fixtures::{bots::make_bot, commands::about};
+use crate::fixtures::{back_end::make_bot, commands::about};
 
 /// The next signal or delta has these fields. REST has no pushes.
 async fn hears(actor: &mut Actor, fields: Value) {

@@ -80,7 +80,7 @@ const FEATURES: &[Row] = &[
     (1.5, ANYBODY, |p| update(p, |p, _| p.any([None, Some(Timer::Sending)]).map(Change::Timer))),
     (3.0, ANYBODY, |p| update(p, |_, _| Some(Change::Timer(Some(Timer::Reading))))),
     (2.0, ANYBODY, |p| update(p, |_, _| Some(Change::Timer(Some(Timer::HalfAnHour))))),
-    (1.0, ANYBODY, |p| update(p, |p, _| p.any([0, 1, 3]).map(Change::KeepMessages))),
+    (1.0, &[Via::Socket, Via::Backend, Via::Backend], |p| update(p, |p, _| p.any([0, 1, 3]).map(Change::KeepMessages))),
     (3.0, ANYBODY, |p| update(p, |p, chat| p.message_in(chat).map(Change::Pin))),
     (1.0, ANYBODY, |p| update(p, |p, chat| p.any(&p.model.chats[&chat].pins).copied().map(Change::Unpin))),
     (5.0, ANYBODY, |p| update(p, |p, _| p.time().map(Change::Invite))),

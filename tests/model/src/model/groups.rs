@@ -56,7 +56,9 @@ impl Model {
         self.chats.insert(chat, Conversation { name, texts: [self.now].into(), ..Conversation::default() });
         self.admit(chat, &users)?;
         self.chats.get_mut(&chat)?.settings.team = users.iter().find_map(|user| self.team(*user));
-        if change != Some(Change::AppOwned) {
+        if creator.is_none() {
+            self.chats.get_mut(&chat)?.settings.is_app_owned = true;
+        } else if change != Some(Change::AppOwned) {
             self.chats.get_mut(&chat)?.members.get_mut(users.first()?)?.role = Role::Owner;
         }
         self.manage(actor, chat, Role::Owner)?;
@@ -207,10 +209,10 @@ impl Model {
         let (lowest, is_for_direct) = match change {
             Change::Custom | Change::Timer(_) | Change::Pin(_) | Change::Unpin(_) => (settings.who_changes, true),
             Change::Description => (settings.who_changes, false),
-            Change::KeepMessages(_) => (for_rules, actor.is_backend),
             Change::Open(_) | Change::WhoWrites(_) | Change::WhoAdds(_) | Change::WhoChanges(_) => (for_rules, false),
             Change::SlowMode(_) | Change::SharesHistory(_) => (for_rules, false),
             Change::Type
+            | Change::KeepMessages(_)
             | Change::Closed(_)
             | Change::HiddenUntilMessage
             | Change::AppOwned

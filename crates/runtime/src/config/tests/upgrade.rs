@@ -10,8 +10,7 @@ const GONE: [&str; 4] = [
     "users_use_pseudonyms = true",
     "hide_user_streams = false",
 ];
-const HOOK: [&str; 2] =
-    ["moderation.hook.url=https://app.example/check", "moderation.hook.secret=whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"];
+const SECRET: &str = "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 fn upgraded_file() -> String {
     GONE.iter().fold(RELEASED_FILE.to_owned(), |text, line| text.replace(line, ""))
@@ -40,11 +39,17 @@ fn a_removed_key_is_accepted_with_the_value_that_remains() {
 
 #[test]
 fn the_former_defaults_that_a_copy_keeps_are_named() {
-    let sets = [HOOK[0], HOOK[1], "conversations.users_open_direct=false"];
+    let sets = [
+        "moderation.hook.url=https://app.example/check",
+        &format!("moderation.hook.secret={SECRET}"),
+        "webhooks.url=https://app.example/events",
+        &format!("webhooks.secret={SECRET}"),
+        "conversations.users_open_direct=false",
+    ];
     let named = |text: &str| format!("{:?}", read(text, &[], &sets).unwrap().former_defaults());
     assert_eq!(named(SMALLEST), "[]");
     let found = named(&upgraded_file());
-    for key in ["moderation.hook.unanswered", "conversations.users_create_groups"] {
+    for key in ["moderation.hook.unanswered", "conversations.users_create_groups", "webhooks.events"] {
         assert!(found.contains(key), "{key}: {found}");
     }
 }

@@ -85,11 +85,10 @@ fn create(
         .chain(users.iter().copied())
         .filter(|user| may_add(context, append, *user) && listed.insert(*user))
         .collect();
-    let has_owner = append.first_settings().and_then(|it| it.app_owned) != Some(true);
+    let has_owner = !is_for_app(append);
     let members: Vec<GroupMember> = everybody
         .into_iter()
         .enumerate()
-        // The first member becomes the owner, also when the app creates the group.
         .map(|(index, user)| GroupMember {
             user,
             role: if index == 0 && has_owner { Role::Owner } else { Role::Member },
@@ -101,6 +100,11 @@ fn create(
     let first = update::begin(context, append, members.len() as u64)?;
     let body = GroupBody { name: Some(name.to_owned()), members, ..first };
     Ok(join(context, EventKind::Created, body))
+}
+
+/// Whether a new group belongs to the app. Otherwise its first member owns it, as in the history that an import repeats.
+pub fn is_for_app(create: &Append) -> bool {
+    create.first_settings().and_then(|it| it.app_owned).unwrap_or(create.sender == APP && !create.is_imported())
 }
 
 fn rename(context: &mut CommandContext<'_, '_>, append: &Append, new_name: &str) -> Result<NewEvent, Refusal> {

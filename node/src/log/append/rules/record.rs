@@ -10,9 +10,9 @@ pub fn is_altered_by(append: &Append) -> bool {
     match &append.action {
         Action::Edit { .. } | Action::Delete { .. } => true,
         Action::Ban { .. } => append.facts.get().is_some_and(|facts| facts.removes_messages),
-        Action::Update(change) => change.get().and_then(|it| it.settings.as_ref()).is_some_and(|it| {
-            [it.disappear_after_s, it.retention_days, it.retention_messages].into_iter().flatten().any(|it| it > 0)
-        }),
+        Action::Update(change) => {
+            change.get().and_then(|it| it.settings.as_ref()?.disappear_after_s).is_some_and(|after_s| after_s > 0)
+        }
         _ => false,
     }
 }

@@ -159,6 +159,7 @@ pub fn begin(context: &mut CommandContext<'_, '_>, append: &Append, member_count
     }
     let mut change = encryption::checked(context, append, &change, member_count)?;
     teams::decide_first(context, append, &mut change);
+    change.app_owned = group::is_for_app(append).then_some(true);
     change.history = change.history.or(append.facts.get().map(|facts| facts.default_history));
     let change = checked(context, append, change)?;
     let mut settings = context.conversation.settings.value();

@@ -29,7 +29,7 @@ async fn the_app_can_lock_profile_fields_and_restrict_picture_hosts() {
     let (app, ana, bea) =
         (Caller::app(cluster), Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
     ana.ok("PATCH", "/profile", json!({ "avatar_url": TRACKER })).await;
-    let group = app.group("g", &["ana", "bea"], json!({ "picture_url": TRACKER })).await;
+    let group = app.group("g", &["ana", "bea"], json!({ "picture_url": TRACKER, "app_owned": false })).await;
     let reads =
         ["/users/ana", &group, &format!("{group}/messages"), "/conversations?previews=true", "/sync?previews=true"];
     let shows = async |path| bea.ask("GET", path, Value::Null).await.1.to_string().contains(TRACKER);
@@ -106,7 +106,7 @@ async fn a_user_cannot_take_the_id_of_an_app_group_or_become_its_owner() {
     assert_eq!(ana.code("POST", &format!("{room}/join"), json!({})).await, "ok");
     assert_eq!(app.code("PATCH", &format!("{room}/members/ana"), json!({ "role": "owner" })).await, "forbidden");
 
-    let later = app.group("later", &["ana", "bea"], json!({})).await;
+    let later = app.group("later", &["ana", "bea"], json!({ "app_owned": false })).await;
     for (app_owned, code) in [(true, "ok"), (false, "forbidden")] {
         let change = json!({ "change": { "settings": { "app_owned": app_owned } } });
         assert_eq!(app.code("PATCH", &format!("{later}/settings"), change).await, code);
@@ -174,7 +174,7 @@ async fn a_ban_follows_a_merged_user_without_revealing_the_merge() {
     let (app, eve, ana) =
         (Caller::app(cluster), Caller::user(cluster, "eve").await, Caller::user(cluster, "ana").await);
     tokio::join!(Caller::user(cluster, "guest"), Caller::user(cluster, "second"));
-    let room = app.group("room", &["eve", "second"], json!({ "open": true })).await;
+    let room = app.group("room", &["eve", "second"], json!({ "open": true, "app_owned": false })).await;
     let ban = async || {
         app.ok("POST", &format!("{room}/bans?locked=true"), json!({ "temp_id": "b", "user_ids": ["guest"] })).await
     };
@@ -230,7 +230,7 @@ async fn a_support_conversation_reveals_its_bots_profile_and_stays_hidden_when_r
 async fn users_cannot_edit_delete_or_expire_messages_when_keeps_record_is_set() {
     let cluster = &super::start(true).await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
-    let group = app.group("audited", &["ana", "bea"], json!({ "disappear_after_s": 60 })).await;
+    let group = app.group("audited", &["ana", "bea"], json!({ "disappear_after_s": 60, "app_owned": false })).await;
     let set = async |by: &Caller<'_>, settings: Value| {
         by.code("PATCH", &format!("{group}/settings"), json!({ "change": { "settings": settings } })).await
     };
@@ -243,11 +243,28 @@ async fn users_cannot_edit_delete_or_expire_messages_when_keeps_record_is_set() 
         ana.code("DELETE", &message, Value::Null).await,
         ana.code("POST", &format!("{group}/bans"), json!({ "user_ids": ["bea"], "remove_messages": true })).await,
         set(&ana, json!({ "disappear_after_s": 5 })).await,
-        set(&ana, json!({ "retention_messages": 1 })).await,
         set(&ana, json!({ "keeps_record": false })).await,
         set(&app, json!({ "disappear_after_s": 5 })).await,
     ];
-    assert_eq!(refused, ["forbidden"; 7]);
+    assert_eq!(refused, ["forbidden"; 6]);
     assert_eq!(set(&ana, json!({ "description": "ours" })).await, "ok");
     assert_eq!(app.code("DELETE", &message, Value::Null).await, "ok");
+}
+
+#[tokio::test]
+async fn the_back_ends_group_has_no_owner_and_no_user_sets_retention() {
+    let cluster = &start(true).await;
+    let (app, buyer) = (Caller::app(cluster), Caller::user(cluster, "buyer").await);
+    let order = app.group("order", &["buyer", "seller", "staff"], json!({})).await;
+    assert_eq!(each(&app.get(&format!("{order}/members")).await["members"], "role"), ["member"; 3]);
+    assert_eq!(buyer.code("DELETE", &format!("{order}/members/staff"), Value::Null).await, "forbidden");
+
+    let own = json!({ "temp_id": "own", "name": "own", "user_ids": ["seller"] });
+    let own = path_of(&app.ok("POST", "/conversations?as_user=buyer", own).await["message"]);
+    assert_eq!(each(&app.get(&format!("{own}/members")).await["members"], "role"), ["member", "owner"]);
+    for rule in ["retention_days", "retention_messages"] {
+        let (settings, change) = (format!("{own}/settings"), json!({ "change": { "settings": { rule: 1 } } }));
+        assert_eq!(buyer.code("PATCH", &settings, change.clone()).await, "forbidden");
+        assert_eq!(app.code("PATCH", &settings, change).await, "ok");
+    }
 }

@@ -65,7 +65,7 @@ async fn a_group_from_before_teams_takes_no_members_and_doctor_counts_it_until_i
         cluster.terminate(member).await;
         cluster.start_with(member, &[(TEAMS, "from_token")]);
     }
-    cluster.wait_ready().await;
+    cluster.wait_ready(Member::Router(1)).await;
     let [ana, ..] = people(cluster).await;
     assert_eq!(add("abe").await, "forbidden");
     let findings = || String::from_utf8_lossy(&cluster.ctl(&["doctor"]).stdout).into_owned();
