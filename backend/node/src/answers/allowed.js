@@ -1,5 +1,7 @@
 // The fields of each chunk that readers get. Any other field, and any other type of chunk, is for the model alone. Pure.
 
+import { isDeepStrictEqual } from "node:util";
+
 /** @import { Chunk } from "./chunks.generated.js" */
 
 const CALL = ["toolCallId", "toolName", "dynamic", "title", "toolMetadata", "providerExecuted"];
@@ -20,11 +22,11 @@ const FIELDS = new Map(
     "tool-input-start": [...CALL, "inputEncoding"],
     "tool-input-delta": ["toolCallId", "inputTextDelta"],
     "tool-input-available": [...CALL, "input", "inputEncoding"],
-    "tool-input-error": [...CALL, "input", "errorText"],
+    "tool-input-error": [...CALL, "input"],
     "tool-approval-request": ["toolCallId", "approvalId", "approvalDescriptor", "reason", "isAutomatic"],
     "tool-approval-response": ["approvalId", "approved", "reason", "providerExecuted"],
     "tool-output-available": [...CALL, "output", "preliminary"],
-    "tool-output-error": [...CALL, "errorText"],
+    "tool-output-error": CALL,
     "tool-output-denied": ["toolCallId"],
     "source-url": ["sourceId", "url", "title"],
     "source-document": ["sourceId", "mediaType", "title", "filename"],
@@ -37,30 +39,43 @@ const FIELDS = new Map(
     "reasoning-file": ["url", "mediaType"],
   }),
 );
-/** These fields hold the SDK's own objects. Any `providerMetadata` nested in them is removed. */
-const NESTED = ["citations", "parts"];
+/** These fields hold the SDK's own objects, or lists of them. Readers get only these fields of each. */
+const NESTED = new Map([
+  ["citations", ["source", "startIndex", "endIndex", "citedText"]],
+  ["source", ["type", "sourceType", "id", "url", "title", "mediaType", "filename"]],
+  ["parts", ["type", "text", "url", "mediaType", "filename", "providerReference"]],
+]);
+/** The SDK requires an `errorText` in these. */
+const TOOL_ERRORS = ["tool-input-error", "tool-output-error"];
+const TOOL_FAILED = "The tool has failed.";
 
 /**
  * @param {Chunk} chunk
- * @param {{ reasoning?: boolean }} options
+ * @param {{ reasoning?: boolean, toolErrors?: boolean }} options
  * @returns {Chunk | null}
  */
-export function allowedOf(chunk, { reasoning }) {
+export function allowedOf(chunk, { reasoning, toolErrors }) {
   const { type } = chunk;
   const fields = FIELDS.get(type.startsWith("data-") ? "data-" : type);
   if (!fields || (type.startsWith("reasoning") && !reasoning)) return null;
-  const given = Object.entries(chunk).filter(([name, value]) => fields.includes(name) && value !== undefined);
-  return { type, ...Object.fromEntries(given.map(([name, it]) => [name, NESTED.includes(name) ? bare(it) : it])) };
+  const allowed = { type, ...only(chunk, fields) };
+  if (TOOL_ERRORS.includes(type)) allowed.errorText = toolErrors ? chunk.errorText : TOOL_FAILED;
+  return allowed;
 }
 
-const bare = (/** @type {unknown} */ value) =>
-  JSON.parse(JSON.stringify(value, (key, it) => (key === "providerMetadata" ? undefined : it)));
+/**
+ * @param {unknown} value
+ * @param {string[] | undefined} fields without them, the value is allowed whole
+ * @returns {any}
+ */
+function only(value, fields) {
+  if (!fields || value === null) return value;
+  if (Array.isArray(value)) return value.map((it) => only(it, fields));
+  const given = Object.entries(Object(value)).filter(([name, it]) => fields.includes(name) && it !== undefined);
+  return Object.fromEntries(given.map(([name, it]) => [name, only(it, NESTED.get(name))]));
+}
 
-/** The fields of an allowed chunk that readers do not get. */
-export function privateFieldsOf(/** @type {Chunk} */ chunk) {
-  const fields = FIELDS.get(chunk.type) ?? [];
-  const rest = Object.entries(chunk).filter(
-    ([name, it]) => name !== "type" && !fields.includes(name) && it !== undefined,
-  );
-  return Object.fromEntries(rest);
+/** The fields of a chunk that its allowed version lacks, or has with another value. */
+export function privateFieldsOf(/** @type {Chunk} */ chunk, /** @type {Chunk} */ allowed) {
+  return Object.fromEntries(Object.entries(chunk).filter(([name, it]) => !isDeepStrictEqual(it, allowed[name])));
 }

@@ -63,8 +63,9 @@ export class ChunkScreen {
     if (type === "abort") this.ending ??= "stopped";
     const allowed = allowedOf(chunk, this.#options);
     if (!allowed) return { kept: chunk };
-    if (type.startsWith("tool-")) return this.#split(chunk, await this.#passTool(allowed));
-    const [shown, hidden] = [await this.#filter(allowed), privateFieldsOf(chunk)];
+    const hidden = privateFieldsOf(chunk, allowed);
+    if (type.startsWith("tool-")) return this.#split(chunk, await this.#passTool(allowed), hidden);
+    const shown = await this.#filter(allowed);
     if (Object.keys(hidden).length === 0) return { shown };
     const [, block] = /^(text|reasoning)-(start|delta|end)$/.exec(type) ?? [];
     if (type === "finish-step" || (block && type.endsWith("-end"))) return { shown, kept: chunk };
@@ -81,14 +82,13 @@ export class ChunkScreen {
   /**
    * @param {Chunk} chunk a chunk of a tool call
    * @param {Chunk | null} shown
+   * @param {object} hidden the chunk's private fields
    * @returns {Split}
    */
-  #split(chunk, shown) {
+  #split(chunk, shown, hidden) {
     if (chunk.preliminary || chunk.type === "tool-input-delta" || (!shown && chunk.type === "tool-input-start"))
       return { shown };
-    const { keepFiltered, toolErrors } = this.#options;
-    const isWhole = keepFiltered || (shown && chunk.type === "tool-output-error" && !toolErrors);
-    const kept = isWhole ? chunk : shown && { ...shown, ...privateFieldsOf(chunk) };
+    const kept = this.#options.keepFiltered ? chunk : shown && { ...shown, ...hidden };
     return { shown, kept: JSON.stringify(kept) === JSON.stringify(shown) ? null : kept };
   }
 
@@ -120,8 +120,6 @@ export class ChunkScreen {
       if (call.isAltered) chunk = { type, toolCallId, approvalId, isAutomatic: true };
     }
     if (!call.isShown) return null;
-    if (type === "tool-output-error" && !this.#options.toolErrors)
-      chunk = { ...chunk, errorText: "The tool has failed." };
     const blank = type === "tool-output-error" ? { errorText: "" } : { output: null, preliminary: chunk.preliminary };
     return (await this.#filter(chunk, call.toolName)) ?? { type, toolCallId, ...blank };
   }

@@ -57,7 +57,8 @@ async fn use_chat_gets_the_same_message_as_over_http() {
 
 #[tokio::test]
 async fn the_node_back_end_can_filter_stop_and_fail_agent_answers() {
-    run(&["back-end.test.mjs", "guide.test.mjs", "random.test.mjs", "vectors.test.mjs"], 1).await.assert_no_errors();
+    let files = ["back-end.test.mjs", "guide.test.mjs", "random.test.mjs", "readers.test.mjs", "vectors.test.mjs"];
+    run(&files, 1).await.assert_no_errors();
 }
 
 #[tokio::test]

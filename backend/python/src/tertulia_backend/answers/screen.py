@@ -69,12 +69,13 @@ class ChunkScreen:
             self.status = "failed"
         elif kind == "abort":
             self.status = self.status or "stopped"
-        if (allowed := allowed_of(chunk, reasoning=self._job.reasoning)) is None:
+        if (allowed := allowed_of(chunk, reasoning=self._job.reasoning, tool_errors=self._job.tool_errors)) is None:
             # Pydantic AI's `done` stands for the end of an HTTP response.
             return Split(None, None if kind == "done" else chunk)
+        hidden = private_fields_of(chunk, allowed)
         if kind.startswith("tool-"):
-            return self._split(chunk, await self._admit_tool(allowed))
-        shown, hidden, block = await self._filter(allowed, None), private_fields_of(chunk), _BLOCK.fullmatch(kind)
+            return self._split(chunk, await self._admit_tool(allowed), hidden)
+        shown, block = await self._filter(allowed, None), _BLOCK.fullmatch(kind)
         if not hidden or not (block or kind == "finish-step"):
             return Split(shown)
         if block and block[2] != "end":
@@ -90,12 +91,11 @@ class ChunkScreen:
                 "and Pydantic AI's adapter needs sdk_version=6 or later to ask for approval"
             )
 
-    def _split(self, chunk: Chunk, shown: Chunk | None) -> Split:
+    def _split(self, chunk: Chunk, shown: Chunk | None, hidden: dict[str, Any]) -> Split:
         kind = chunk["type"]
         if chunk.get("preliminary") or kind == "tool-input-delta" or (kind == "tool-input-start" and not shown):
             return Split(shown)
-        is_whole = self._job.keep_filtered or (shown and kind == "tool-output-error" and not self._job.tool_errors)
-        kept = chunk if is_whole else shown and shown | private_fields_of(chunk)
+        kept = chunk if self._job.keep_filtered else shown and shown | hidden
         return Split(shown, None if kept == shown else kept)
 
     async def _admit_tool(self, chunk: Chunk) -> Chunk | None:
@@ -133,8 +133,6 @@ class ChunkScreen:
             self.awaited[approval_id] = call
         if not call.is_shown:
             return None
-        if kind == "tool-output-error" and not self._job.tool_errors:
-            chunk = chunk | {"errorText": "The tool has failed."}
         blank: Chunk = {"errorText": ""} if kind == "tool-output-error" else {"output": None}
         return await self._filter(chunk, call.name) or pick(chunk, "type", "toolCallId", "preliminary") | blank
 
