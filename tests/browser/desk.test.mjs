@@ -219,6 +219,11 @@ describe("the page", () => {
       ),
     );
     await marco.write(ana, "elsewhere it still works");
+    // What the user is told stays out of the audit log.
+    const imposed = async () =>
+      (await audited(`user_id=${marco.id}`)).find((it) => /^POST .*\/sanctions$/.test(it.action));
+    await eventually(imposed);
+    assert.doesNotMatch(JSON.stringify(await imposed()), /Fraud/);
 
     await page.getByLabel("Note for").fill("Second time");
     await press(page, "Resolve as actioned");

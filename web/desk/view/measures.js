@@ -35,7 +35,8 @@ export function sanction(/** @type {Desk} */ desk, /** @type {Target} */ { user,
       reason: reason.value.trim(),
       until_ms: hours.value === "never" ? undefined : fromMs + Number(hours.value) * HOUR_MS,
     };
-    await desk.api.call("POST", `${userPath(user)}/sanctions`, { body, reason: body.reason });
+    // This reason is written to the user, so it must stay out of the audit log, which outlasts their erasure.
+    await desk.api.call("POST", `${userPath(user)}/sanctions`, { body });
     toast("The sanction is in force.");
     done();
   });
