@@ -97,6 +97,23 @@ test("a group requires encryption, and another browser reads it with the recover
   await rowOf(without, "Trip").getByTestId("unread").waitFor({ state: "hidden" });
 });
 
+test("a browser without keys encrypts a chat at the first request", async () => {
+  const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
+  const { message } = await bruno.write(ana, "Hello");
+  const [page] = [await openPage(browser, ana), await encryptingPage(browser, bruno)];
+  await openConversation(page, "Bruno");
+  await page.getByTestId("conversation-menu").click();
+  await page.getByRole("menuitem", { name: "Encrypt this chat" }).click();
+  await page.getByTestId("confirm").getByText("This browser becomes one of your devices").waitFor();
+  await page.getByTestId("confirm-yes").click();
+  await page.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
+  await write(page, "My PIN is 4711");
+  await messageWith(page, "My PIN is 4711").and(page.locator("[data-seq]")).waitFor();
+  const { events } = await bruno.call("GET", `/v1/conversations/${message.conversation_id}/messages`);
+  const sent = events.findLast((it) => it.kind === "message");
+  assert.deepEqual([sent.sender_id, Boolean(sent.content), Boolean(sent.ciphertext)], [ana.id, false, true]);
+});
+
 test("a file that was attached before encryption began is sent encrypted", async () => {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
   const { message } = await bruno.write(ana, "Hello");

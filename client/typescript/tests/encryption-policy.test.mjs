@@ -98,3 +98,22 @@ test("a client without encryption sends nothing in a cluster that requires it", 
   const { client, conversation } = await direct(t, "required", [ANA, { content: "one" }]);
   await assert.rejects(client.send(conversation, "secret"), { code: "encrypted" });
 });
+
+test("a chat that the user encrypts on a device without keys takes no plain text until it is encrypted", async (t) => {
+  const { open } = await stage(t);
+  const first = await open();
+  const asked = turnOnEncryption(first, undefined, first.direct(ANA));
+  await assert.rejects(first.send(first.direct(ANA), "secret"), { code: "encrypted" });
+  await asked;
+
+  const stillWithoutKeys = await open();
+  await assert.rejects(stillWithoutKeys.send(stillWithoutKeys.direct(ANA), "secret"), { code: "encrypted" });
+
+  const encryption = fakeEncryption();
+  const client = await open({ encryption });
+  assert.deepEqual([client.conversation(DIRECT)?.peerId, client.isEncrypted(client.direct(ANA))], [ANA, true]);
+
+  encryption.isOn = false;
+  await open({ encryption });
+  assert.equal(encryption.isOn, false, "the user may turn it off again");
+});

@@ -9,7 +9,6 @@ import {
   markAsRead,
   mutedUntilMs,
   removeConversation,
-  turnOnEncryption,
 } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
@@ -73,7 +72,7 @@ export function openKeepMenu(app, conversation, anchor) {
  * @param {Element} anchor
  */
 export function openConversationMenu(app, conversation, anchor) {
-  const { client, encryption, go } = app;
+  const { client, go } = app;
   const { peerId } = conversation;
   const title = titleOf(client, conversation);
   const allowed = conversationActions(client, conversation);
@@ -85,20 +84,14 @@ export function openConversationMenu(app, conversation, anchor) {
     confirmed({ title: t.leaveTitle, text: t[leaveHintOf(client, conversation)], action: t.leave }, () =>
       attempt(client.groups.leave(conversation)),
     );
-  const offer = { title: t.encryption.turnOnTitle, text: t.encryption.turnOnHint, action: t.encryption.turnOn };
+  const encrypt = async () => (await import("./encryption/encryption-dialog.js")).askToEncrypt(app, conversation);
   const entries = menuEntries(app, { type: "details", conversation }, [
     isInGroup &&
       menuEntry("details", "people", () => go(conversation, { view: "details" }), { testid: "menu-members" }),
     conversation.exists &&
       infoOf(client, conversation).may.setTimer &&
       menuEntry("timer", "timer", openTimer, { testid: "menu-timer" }),
-    offersEncryption(app) &&
-      infoOf(client, conversation).mayEncrypt &&
-      menuEntry("encrypt", "lock", async () =>
-        encryption
-          ? confirmed(offer, () => attempt(turnOnEncryption(client, encryption, conversation)))
-          : (await import("./encryption/encryption-dialog.js")).openEncryptionDialog(app, conversation),
-      ),
+    offersEncryption(app) && infoOf(client, conversation).mayEncrypt && menuEntry("encrypt", "lock", encrypt),
     ...keepItems(app, conversation, anchor),
     allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
     allowed.leave && menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),

@@ -167,6 +167,11 @@ export class Client extends ClientBase {
      * `encrypted`, and the draft stays on this device.
      */
     needsEncryption(conversation: Conversation): boolean;
+    /**
+     * For a client without `encryption`: refuses plain messages here from now on. The next client that opens this storage
+     * with `encryption` encrypts here.
+     */
+    encryptLater(conversation: Conversation): Promise<void>;
     /** Whether the server must not see what is written here, as far as this device knows. */
     isEncrypted(conversation: Conversation): boolean;
     /**

@@ -13,6 +13,10 @@ export class PlaintextGuard {
      * @param {Event} [message] an additional event to check
      */
     observe(conversation: Conversation, message?: Event): void;
+    /** Refuses plain content from now on, and stores the request for `handOver`. */
+    encryptLater({ id, to }: Conversation): Promise<void>;
+    /** Turns encryption on where an earlier client without it was asked to. Rejects if that cannot be stored. */
+    handOver(encryption: import("./options.js").ClientOptions["encryption"]): Promise<void>;
     /** Whether the conversation is known to be encrypted. */
     isEncrypted(id: string): boolean;
     /** Whether the conversation is encrypted, and this client cannot encrypt. */

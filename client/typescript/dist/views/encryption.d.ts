@@ -14,14 +14,14 @@ export function isEncryptionRefused(client: Client, conversation: Conversation):
 export function mayEncrypt(client: Client, conversation: Conversation): boolean;
 /**
  * Turns encryption on: at once on this device, and for the other members by a settings update, which shows as a line in
- * the chat.
+ * the chat. A device that has no `encryption` yet sends nothing there until it has.
  * @param {Client} client
- * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> }} encryption
+ * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> } | undefined} encryption
  * @param {Conversation} conversation
  */
 export function turnOnEncryption(client: Client, encryption: {
     setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown>;
-}, conversation: Conversation): Promise<void>;
+} | undefined, conversation: Conversation): Promise<void>;
 export function mayRequireEncryption({ features }: Client): boolean;
 import type { Client } from "../index.js";
 import type { Conversation } from "../index.js";

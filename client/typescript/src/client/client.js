@@ -70,6 +70,7 @@ export class Client extends ClientBase {
       texts: core.archive?.texts,
       unreadable: core.unreadable,
     });
+    await core.plaintext.handOver(options.encryption);
     await core.encryption?.preload?.(core.conversations.all.flatMap(({ log }) => log.events));
     return client;
   }
@@ -356,6 +357,14 @@ export class Client extends ClientBase {
    */
   needsEncryption(/** @type {Conversation} */ conversation) {
     return this.#core.plaintext.needsEncryption(conversation);
+  }
+
+  /**
+   * For a client without `encryption`: refuses plain messages here from now on. The next client that opens this storage
+   * with `encryption` encrypts here.
+   */
+  encryptLater(/** @type {Conversation} */ conversation) {
+    return this.#core.plaintext.encryptLater(conversation);
   }
 
   /** Whether the server must not see what is written here, as far as this device knows. */

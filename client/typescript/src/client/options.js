@@ -28,7 +28,7 @@ import { globalWebSocket } from "../environment.js";
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook,
- *   replaceDevice?(): Promise<void> }} [encryption]
+ *   replaceDevice?(): Promise<void>, setEncrypted?(conversation: Conversation, isOn: boolean): Promise<unknown> }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
  * @property {boolean | ((conversation: Conversation) => boolean)} [allowPlaintext] sends plain text, files and drafts into
  *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`

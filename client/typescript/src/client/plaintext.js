@@ -35,6 +35,8 @@ const showsEncryption = (/** @type {Event | undefined} */ event) =>
 
 /** The entry for a conversation that stays encrypted under any policy. */
 const forGood = (/** @type {string} */ id) => `${id}.always`;
+/** Ends the entry for a conversation that the user wants encrypted, until a client with `encryption` takes it over. */
+const WANTED = ".wanted";
 
 /** Events up to this `seq` need no check: they were checked already, are too old, or cannot be read. */
 function floorOf(/** @type {Conversation} */ conversation, /** @type {number} */ newestSeq) {
@@ -86,6 +88,27 @@ export class PlaintextGuard {
     }
     if (log.firstSeq <= floorOf(conversation, log.knownSeq) + 1) {
       conversation.checkedSeq = Math.max(conversation.checkedSeq, log.lastSeq);
+    }
+  }
+
+  /** Refuses plain content from now on, and stores the request for `handOver`. */
+  async encryptLater(/** @type {Conversation} */ { id, to }) {
+    this.#remember(id);
+    this.#remember(forGood(id));
+    await this.#core.store.set(this.#prefix + id + WANTED, JSON.stringify({ to }));
+  }
+
+  /** Turns encryption on where an earlier client without it was asked to. Rejects if that cannot be stored. */
+  async handOver(/** @type {import("./options.js").ClientOptions["encryption"]} */ encryption) {
+    const { conversations, store } = this.#core;
+    if (!encryption?.setEncrypted) return;
+    for (const entry of [...this.#ids].filter((it) => it.endsWith(WANTED))) {
+      const conversation = conversations.ensure(entry.slice(0, -WANTED.length));
+      // The server does not know a direct conversation without messages.
+      const { to } = JSON.parse((await store.get(this.#prefix + entry)) ?? "{}");
+      if (to) conversation.setPeer(to);
+      await encryption.setEncrypted(conversation, true);
+      await store.remove(this.#prefix + entry);
     }
   }
 

@@ -41,9 +41,9 @@ export function mayEncrypt(client, conversation) {
 
 /**
  * Turns encryption on: at once on this device, and for the other members by a settings update, which shows as a line in
- * the chat.
+ * the chat. A device that has no `encryption` yet sends nothing there until it has.
  * @param {Client} client
- * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> }} encryption
+ * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> } | undefined} encryption
  * @param {Conversation} conversation
  */
 export async function turnOnEncryption(client, encryption, conversation) {
@@ -52,7 +52,7 @@ export async function turnOnEncryption(client, encryption, conversation) {
   // message.
   const updates = (exists || isGroup) && !settings.encryption_on;
   await Promise.all([
-    encryption.setEncrypted(conversation, true),
+    encryption ? encryption.setEncrypted(conversation, true) : client.encryptLater(conversation),
     updates && client.update(conversation, { settings: { encryption_on: true } }),
   ]);
 }

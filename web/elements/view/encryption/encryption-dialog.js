@@ -1,7 +1,13 @@
 // Turns encryption on in this browser, and then leads to the safety number, the devices and the recovery key.
 
 import { provider } from "../../model/provider.js";
-import { isolated, isSecretSupplied, keysView, withUnverifiedDevices } from "../../tertulia-client/views/index.js";
+import {
+  isolated,
+  isSecretSupplied,
+  keysView,
+  turnOnEncryption,
+  withUnverifiedDevices,
+} from "../../tertulia-client/views/index.js";
 import { attempt } from "../../ui/announce.js";
 import { confirmed, openDialog } from "../../ui/dialog.js";
 import { button, h, setText } from "../../ui/dom.js";
@@ -27,6 +33,23 @@ export function openEncryptionDialog({ client, encryption }, conversation) {
     ? [peerId && safetyNumber(encryption, peerId, nameOf(client, peerId)), ...entries(keysView(client, encryption))]
     : offer(client.userId);
   openDialog({ title: t.web.endToEnd, testid: "encryption-dialog" }, ...content);
+}
+
+/**
+ * Encrypts a conversation, if the user agrees. A browser without keys becomes one of the user's devices in the same step.
+ * @param {App} app
+ * @param {Conversation} conversation
+ */
+export function askToEncrypt(app, conversation) {
+  const { client, encryption } = app;
+  if (!encryption && !isSecureContext) return openEncryptionDialog(app);
+  const encrypt = async () => {
+    await turnOnEncryption(client, encryption, conversation);
+    if (!encryption) provider.turnOnEncryption(client.userId);
+  };
+  const { turnOnTitle: title, turnOnHint: text, turnOn: action } = t.encryption;
+  const more = !encryption && h("small", {}, `${t.web.turnOnHint} ${t.web.turnOnWarning}`);
+  confirmed({ title, text, action, more }, () => attempt(encrypt()));
 }
 
 /**
