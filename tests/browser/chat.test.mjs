@@ -354,8 +354,10 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
         [name, [...bytes]],
       );
     await attach("IMG_0001.MOV", Buffer.from("\0\0\0\x10ftypqt  \0\0\0\0\0\0\0\x02 +40.41-003.70/"));
-    await page.getByText(/IMG_0001.MOV: .*its location could not be removed/).waitFor();
-    assert.equal(await page.getByTestId("upload").count(), 0);
+    await page.getByTestId("send").click();
+    await page.getByText(/IMG_0001.MOV.?: .*its location could not be removed/).waitFor();
+    await page.getByTestId("upload").getByRole("button").click();
+    await page.getByTestId("upload").waitFor({ state: "detached" });
 
     await attach("IMG_0002.JPG", readFileSync(LOCATED_PHOTO));
     await write(page, "The bike");

@@ -20,7 +20,7 @@ const bytes = new TextEncoder().encode("hola");
 
 for (const [name, store, more, contentOf] of [
   ["Node", {}, [path, pathToFileURL(path), pathToFileURL(path).href], read],
-  ["memory", memoryFiles(), ["data:,hola"], async (uri) => (await fetch(uri)).text()],
+  ["memory", { ...memoryFiles(), edit: undefined }, ["data:,hola"], async (uri) => (await fetch(uri)).text()],
 ]) {
   test(`the file store for ${name} uploads each source type, caches downloads and can be cleared`, async (t) => {
     const { online, sent, receive } = await restStage(t);

@@ -6,7 +6,10 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { crc32, deflateSync } from "node:zlib";
 
+import { memoryFiles } from "../src/files/index.js";
 import { locationPatches, withoutLocation } from "../src/location/index.js";
+import { ANA } from "./support/events.mjs";
+import { restStage } from "./support/rest.mjs";
 
 const read = (name) => readFileSync(new URL(`located/${name}`, import.meta.url));
 const erased = async (bytes, type = "") =>
@@ -175,4 +178,38 @@ test("a file that cannot be read to its end is refused", async () => {
     const source = { size: photo.length, read: (offset, length) => (offset ? rest() : photo.subarray(0, length)) };
     await assert.rejects(locationPatches(source), { code: "file_unreadable" });
   }
+});
+
+const sendPhoto = (client, fields) =>
+  client.send(client.direct(ANA), { files: [{ name: "beach.jpg", content_type: "image/jpeg", ...fields }] });
+
+for (const [name, store] of [
+  ["on disk", {}],
+  ["in memory", { ...memoryFiles(), edit: undefined }],
+]) {
+  test(`send erases the coordinates in its copy ${name}, unless the file has keepLocation`, async (t) => {
+    const { open } = await restStage(t);
+    const client = await open({ store });
+    const source = read("photo.jpg");
+    const copiesOf = async ({ uploads }) =>
+      Promise.all(
+        uploads.map(async ({ id, uri }) => Buffer.from(await (store.read?.(id) ?? readFileSync(new URL(uri))))),
+      );
+    const thumbnail = { name: "small.jpg", source };
+    const clean = await erased(source);
+    assert.deepEqual(await copiesOf(await sendPhoto(client, { source, thumbnail })), [clean, clean]);
+    assert.deepEqual(await copiesOf(await sendPhoto(client, { source, keepLocation: true })), [read("photo.jpg")]);
+  });
+}
+
+test("send refuses a file whose coordinates it cannot erase, and keeps no copy", async (t) => {
+  const { open, names } = await restStage(t);
+  const refusal = { code: "location_not_erased", fileName: "beach.jpg" };
+  const damaged = joined(box("ftyp", "qt  "), numbers(2), " +40.41-003.70/");
+  await assert.rejects(sendPhoto(await open(), { source: damaged }), refusal);
+
+  const client = await open({ store: { edit: undefined, read: undefined } });
+  await assert.rejects(sendPhoto(client, { source: read("photo.jpg") }), refusal);
+  assert.deepEqual([names(), client.unsent], [[], []]);
+  await sendPhoto(client, { source: Buffer.from("a text"), content_type: "text/plain" });
 });

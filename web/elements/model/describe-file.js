@@ -1,6 +1,5 @@
-// Prepares a file for sending: erases its location, and measures it, so that recipients can lay it out before they download it.
+// Prepares a file for sending: measures it, so that recipients can lay it out before they download it.
 
-import { withoutLocation } from "../tertulia-client/location/index.js";
 import { rgbaToThumbHash } from "../vendor/thumbhash.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
@@ -11,14 +10,13 @@ const THUMBNAIL_SIDE = 720;
 const DECODE_TIMEOUT_MS = 5_000;
 
 /**
- * A file that the browser cannot decode is sent without details. Rejects if the file's location cannot be erased.
+ * A file that the browser cannot decode is sent without details.
  * @param {File} file
  * @returns {Promise<NewFile>}
  */
 export async function describeFile(file) {
-  const source = await withoutLocation(file);
   const details = await detailsOf(file).catch(() => ({}));
-  return { source, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
+  return { source: file, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
 }
 
 async function detailsOf(/** @type {File} */ file) {

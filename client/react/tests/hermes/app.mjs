@@ -14,6 +14,11 @@ import { until } from "./until.mjs";
 const lent = (object, methods) =>
   Object.fromEntries(methods.map((method) => [method, (...values) => ask(object, method, ...values)]));
 
+const store = {
+  ...lent("files", ["keep", "list", "uri", "remove", "upload", "download"]),
+  read: async (name) => Uint8Array.from(await ask("bytes", name)),
+};
+
 let client, chat, view;
 
 const messages = () => view.getSnapshot().items.filter((row) => row.type === "message");
@@ -27,7 +32,7 @@ const steps = {
       platform: "android",
       version: "1.0",
       storage: sqliteStorage(expoSqlite(lent("sql", ["getAllAsync", "runAsync"]))),
-      files: files({ store: lent("files", ["keep", "list", "uri", "remove", "upload", "download"]) }),
+      files: files({ store }),
       push: push(),
     });
     client.on("storage", (error) => error && console.error(error));

@@ -76,6 +76,7 @@ export async function launch(code, folder, { hasNetwork }, more = {}) {
     },
     sql: async (method, sql, values) => database.prepare(sql)[method === "runAsync" ? "run" : "all"](...values),
     files: (method, name, it) => store[method](name, it?.url ? { ...it, signal: undefined } : it),
+    bytes: async (name) => [...(await store.read(name))],
     ...more,
   };
   const decode = (_, value) =>

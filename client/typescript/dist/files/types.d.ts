@@ -25,6 +25,10 @@ export type FileSource = {
      * in bytes, if known: a file that is too large is then not copied
      */
     size?: number | undefined;
+    /**
+     * sends the coordinates that the file has. By default they are erased
+     */
+    keepLocation?: boolean | undefined;
 };
 /**
  * A file to send. A video's `thumbnail` is sent as a further attachment.
@@ -82,6 +86,17 @@ export type Transfer = {
     progress: (bytes: number) => void;
 };
 /**
+ * A stored file that is open for changes. Each call is awaited before the next.
+ */
+export type OpenFile = {
+    /**
+     * in bytes
+     */
+    size: number;
+    read: (offset: number, length: number) => Promise<Uint8Array>;
+    write: (offset: number, bytes: Uint8Array) => Promise<unknown>;
+};
+/**
  * Keeps files on the device and transfers them. Names have lower-case letters, digits, `_`, `-` and `.`. Writes need not
  * be atomic.
  */
@@ -112,9 +127,15 @@ export type FileStore = {
         contentType: string;
     }) => Promise<number>;
     /**
-     * needed for encrypted files. `keep` must then take bytes too
+     * needed for encrypted files, and to erase locations without `edit`.
+     * `keep` must then take bytes too, and replace a file
      */
     read?: ((name: string) => Promise<Uint8Array>) | undefined;
+    /**
+     * opens a file for `work`, which
+     * erases its location without loading all of it
+     */
+    edit?: ((name: string, work: (file: OpenFile) => Promise<void>) => Promise<void>) | undefined;
     /**
      * writes or replaces
      * the plain copy of an encrypted file, where backups do not reach. The system may remove it. `keep` if left out

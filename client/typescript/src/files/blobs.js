@@ -38,7 +38,8 @@ export function blobFiles(table) {
     async read(name) {
       const blob = await table.get(name);
       if (!blob) throw new Error("the file is missing");
-      return new Uint8Array(await blob.arrayBuffer());
+      // React Native's `Blob` has no `arrayBuffer`.
+      return new Uint8Array(await ("arrayBuffer" in blob ? blob : new web.Response(blob)).arrayBuffer());
     },
     list: async () => [...(await table.keys())],
     async uri(name) {

@@ -8,6 +8,7 @@ export { browserFiles } from "./browser.js";
 /** @typedef {import("./types.js").FileStore} FileStore */
 /** @typedef {import("./types.js").FilesOptions} FilesOptions */
 /** @typedef {import("./types.js").NewFile} NewFile */
+/** @typedef {import("./types.js").OpenFile} OpenFile */
 /** @typedef {import("./types.js").Transfer} Transfer */
 /** @typedef {import("./types.js").Upload} Upload */
 

@@ -1,7 +1,7 @@
 // `tertulia-client/files/node`: a file store in a directory. Files are streamed, unless they are encrypted.
 
 import { createReadStream } from "node:fs";
-import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, open, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import http from "node:http";
 import https from "node:https";
 import { resolve } from "node:path";
@@ -28,6 +28,25 @@ export function nodeFiles(directory) {
       return (await stat(pathOf(name))).size;
     },
     read: (name) => readFile(pathOf(name)),
+    async edit(name, work) {
+      const file = await open(pathOf(name), "r+");
+      try {
+        await work({
+          size: (await file.stat()).size,
+          async read(position, length) {
+            const { buffer, bytesRead } = await file.read(new Uint8Array(length), { position });
+            return buffer.subarray(0, bytesRead);
+          },
+          async write(position, bytes) {
+            const { bytesWritten } = await file.write(bytes, { position });
+            if (bytesWritten < bytes.length) throw new Error("the disk is full");
+            await file.datasync();
+          },
+        });
+      } finally {
+        await file.close();
+      }
+    },
     list: async () => (await readdir(root).catch(nullIfMissing)) ?? [],
     uri: (name) => stat(pathOf(name)).then(() => pathToFileURL(pathOf(name)).href, nullIfMissing),
     remove: (name) => rm(pathOf(name), { force: true }),

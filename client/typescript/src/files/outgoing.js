@@ -2,9 +2,10 @@
 // the copy moves to the cache if the message was sent, and is removed otherwise.
 
 import { encrypted } from "../client/plaintext.js";
-import { OutboxFull, asError, failure } from "../errors.js";
+import { CommandError, OutboxFull, asError, failure } from "../errors.js";
 import { userKey } from "../model/ids.js";
 import { describe, storeName } from "./describe.js";
+import { eraseLocation } from "./location.js";
 import { checkFile } from "./media-types.js";
 import { cipherOf, copiesOf, seal } from "./sealed.js";
 import { cancelled, watched } from "./transfer.js";
@@ -118,6 +119,10 @@ export class OutgoingFiles {
     const upload = { ...details, id, size_bytes: 0, uri: null, progress: 0 };
     const unreadable = (/** @type {unknown} */ error) =>
       Promise.reject(failure("file_unreadable", `${details.name} could not be copied: ${asError(error).message}`));
+    const notErased = (/** @type {unknown} */ error) => {
+      const refusal = error instanceof CommandError ? error : failure("location_not_erased", asError(error).message);
+      throw Object.assign(refusal, { fileName: details.name });
+    };
     try {
       const keep = async () => this.#store.keep(id, file.source, details.content_type);
       const size = await watched({ stallMs: COPY_TIMEOUT_MS }, keep).catch(unreadable);
@@ -125,6 +130,8 @@ export class OutgoingFiles {
         throw Object.assign(failure("empty_file", `${details.name} is empty`), { fileName: details.name });
       checkFile(rules, { ...details, size });
       upload.size_bytes = size;
+      const erase = () => eraseLocation(this.#store, upload);
+      if (file.keepLocation !== true) await watched({ stallMs: COPY_TIMEOUT_MS }, erase).catch(notErased);
       if (isSealed) await seal(this.#core, this.#store, upload);
       return { ...upload, uri: await this.#store.uri(id).catch(unreadable) };
     } catch (error) {

@@ -15,6 +15,7 @@
  * @property {unknown} source whatever the file store takes: a URI, a path, a `Blob` or bytes
  * @property {string} [content_type]
  * @property {number} [size] in bytes, if known: a file that is too large is then not copied
+ * @property {boolean} [keepLocation] sends the coordinates that the file has. By default they are erased
  */
 
 /** A file to send. A video's `thumbnail` is sent as a further attachment.
@@ -47,6 +48,14 @@
  */
 
 /**
+ * A stored file that is open for changes. Each call is awaited before the next.
+ * @typedef {object} OpenFile
+ * @property {number} size in bytes
+ * @property {(offset: number, length: number) => Promise<Uint8Array>} read
+ * @property {(offset: number, bytes: Uint8Array) => Promise<unknown>} write
+ */
+
+/**
  * Keeps files on the device and transfers them. Names have lower-case letters, digits, `_`, `-` and `.`. Writes need not
  * be atomic.
  * @typedef {object} FileStore
@@ -58,7 +67,10 @@
  *   sends it by `PUT`, and returns the HTTP status
  * @property {(name: string, transfer: Transfer & { contentType: string }) => Promise<number>} download
  *   writes the body of a `GET`, and returns the HTTP status
- * @property {(name: string) => Promise<Uint8Array>} [read] needed for encrypted files. `keep` must then take bytes too
+ * @property {(name: string) => Promise<Uint8Array>} [read] needed for encrypted files, and to erase locations without `edit`.
+ *   `keep` must then take bytes too, and replace a file
+ * @property {(name: string, work: (file: OpenFile) => Promise<void>) => Promise<void>} [edit] opens a file for `work`, which
+ *   erases its location without loading all of it
  * @property {(name: string, bytes: Uint8Array, contentType: string) => Promise<unknown>} [keepPrivately] writes or replaces
  *   the plain copy of an encrypted file, where backups do not reach. The system may remove it. `keep` if left out
  */

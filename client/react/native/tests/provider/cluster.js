@@ -21,6 +21,7 @@ function outgoingFiles() {
   const kept = new Map();
   return {
     keep: async (name, bytes) => kept.set(name, bytes).get(name).length,
+    read: async (name) => kept.get(name),
     list: async () => [...kept.keys()],
     uri: async (name) => (kept.has(name) ? `memory:${name}` : null),
     remove: async (name) => void kept.delete(name),

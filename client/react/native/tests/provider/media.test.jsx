@@ -14,6 +14,8 @@ let ana;
 beforeEach(() => void (ana = offlineAna()));
 
 const bytesOf = ({ uri }) => fs.readFileSync(fileURLToPath(uri));
+/** Sends a picked file, and returns the client's copy of it. */
+const sentCopy = async (client, file) => (await client.send(client.direct("bruno"), { files: [file] })).uploads[0];
 
 function box(type, ...parts) {
   const body = Buffer.concat(parts.map((it) => Buffer.from(it, "latin1")));
@@ -102,8 +104,8 @@ const VIDEO = Buffer.concat([
 ]);
 const video = { type: "video", bytes: VIDEO, width: 1080, height: 1920, duration: 2500.4, fileSize: VIDEO.length };
 
-test("a video gets its size, duration and thumbnail, and no copy keeps its coordinates", async () => {
-  const { native } = await mount(ana);
+test("a video gets its size, duration and thumbnail, and is sent without its coordinates", async () => {
+  const { client, native } = await mount(ana);
   phone.photos = [
     { ...video, fileName: "IMG_1.mp4", mimeType: "video/mp4" },
     { width: 3, height: 2, pixels: "a" },
@@ -112,9 +114,8 @@ test("a video gets its size, duration and thumbnail, and no copy keeps its coord
   expect(file).toMatchObject({ name: "IMG_1.mp4", content_type: "video/mp4", size: VIDEO.length, duration_ms: 2500 });
   expect([file.width, file.height, photo.content_type]).toEqual([1080, 1920, "image/jpeg"]);
   expect(file.thumbnail).toMatchObject({ name: "IMG_1.jpg", width: 405, height: 720, placeholder: PLACEHOLDER });
-  expect(phone.filesWith("48.85N")).toEqual([]);
-  const sent = bytesOf(file);
-  expect(sent.length).toBe(VIDEO.length);
+  const sent = bytesOf(await sentCopy(client, file));
+  expect([sent.length, sent.includes("48.85N")]).toEqual([VIDEO.length, false]);
   for (const part of ["the frames mention udta", "spherical"]) expect(sent.indexOf(part)).toBe(VIDEO.indexOf(part));
 });
 
@@ -127,25 +128,28 @@ test("recording a video needs camera permission, and works without a thumbnail",
   expect([file.name, file.thumbnail, String(bytesOf(file))]).toEqual(["video.mov", undefined, "not a video"]);
 });
 
-test("a video whose location cannot be erased is refused, and no copy stays", async () => {
-  const { native } = await mount(ana);
-  phone.photos = [{ ...video, bytes: Buffer.from(VIDEO).fill(1, VIDEO.indexOf("moov"), VIDEO.indexOf("trak")) }];
-  await expect(native.pickMedia()).rejects.toMatchObject({ code: "location_not_erased" });
-  phone.photos = [video];
+test("a video whose location cannot be erased is not sent", async () => {
+  const { client, native } = await mount(ana);
+  const damaged = { ...video, bytes: Buffer.from(VIDEO).fill(1, VIDEO.indexOf("moov"), VIDEO.indexOf("trak")) };
+  phone.photos = [damaged, video];
+  const files = await native.pickMedia();
+  await expect(sentCopy(client, files[0])).rejects.toMatchObject({ code: "location_not_erased" });
   phone.isDiskFull = true;
-  await expect(native.pickMedia()).rejects.toMatchObject({ code: "location_not_erased" });
-  expect(phone.filesWith("48.85N")).toEqual([]);
+  await expect(sentCopy(client, files[1])).rejects.toMatchObject({ code: "location_not_erased" });
+  expect([client.unsent, phone.filesWith("48.85N").filter((it) => it.includes(ana.storage.name))]).toEqual([[], []]);
 });
 
-test("an animation and a file lose their location, and the user's own file keeps it", async () => {
+test("an animation and a file are sent without their location, and the user's own file keeps it", async () => {
   Platform.OS = "android";
-  const { native } = await mount(ana);
+  const { client, native } = await mount(ana);
   phone.photos = [{ head: webp("VP8X", "\x12 <exif:GPSLatitude>48,51N<"), width: 512, height: 512, pixels: "a cat" }];
   phone.document = "holiday";
   fs.writeFileSync(`${phone.root}/holiday`, VIDEO);
   const [[animation], [file]] = [await native.pickPhotos(), await native.pickFiles()];
-  expect(String(bytesOf(animation))).toContain("<exif:GPSLatitude>00,00N<");
-  expect([bytesOf(file).length, phone.filesWith("48.85N")]).toEqual([VIDEO.length, ["holiday"]]);
+  expect(String(bytesOf(await sentCopy(client, animation)))).toContain("<exif:GPSLatitude>00,00N<");
+  const sent = bytesOf(await sentCopy(client, file));
+  expect([sent.length, sent.includes("48.85N")]).toEqual([VIDEO.length, false]);
+  expect(fs.readFileSync(`${phone.root}/holiday`)).toEqual(VIDEO);
   fs.rmSync(`${phone.root}/holiday`);
 });
 

@@ -1,10 +1,11 @@
-// The client's file store on expo-file-system. Only the bytes of encrypted files pass through JavaScript.
+// The client's file store on expo-file-system. Only encrypted files pass through JavaScript whole.
 
 import { AppState } from "react-native";
 import type { FileStore } from "tertulia-client/files";
 
 import type { Libraries } from "./installed";
 import { keepAwake } from "./native-module";
+import { withOpenFile } from "./open-file";
 import type { TemporaryFiles } from "./temporary";
 
 /**
@@ -45,6 +46,8 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
     },
 
     read: (name) => fileOf(name).bytes(),
+
+    edit: (name, work) => withOpenFile(fs, fileOf(name).uri, work),
 
     async keepPrivately(name, bytes) {
       await write(privateFolder, name, bytes);

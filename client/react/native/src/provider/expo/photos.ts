@@ -7,7 +7,6 @@ import type { PhotoOptions } from "../modules";
 import { blobAt, thumbHashInBrowser } from "./browser";
 import { formatOf, HEAD_BYTES, type ImageFormat } from "./image-format";
 import type { Libraries } from "./installed";
-import { sourceWithoutLocation } from "./location";
 import type { TemporaryFiles } from "./temporary";
 
 const BROWSER_PLACEHOLDER_SIDE = 64;
@@ -41,10 +40,7 @@ type Source = Parameters<Libraries["imageManipulator"]["ImageManipulator"]["mani
 export async function preparePhoto(photo: Photo, tools: PhotoTools): Promise<PickedFile> {
   const head = await headOf(photo.uri, tools).catch(() => undefined);
   const details = { ...formatOf(photo.mimeType, head ?? new Uint8Array()), fileName: photo.fileName };
-  if (details.isAnimated) {
-    const source = await sourceWithoutLocation(photo, tools.temporary);
-    return { ...(await described(photo, details, tools)), source, size: photo.fileSize };
-  }
+  if (details.isAnimated) return { ...(await described(photo, details, tools)), size: photo.fileSize };
   try {
     return await encodePhoto(photo.uri, details, tools);
   } catch (cause) {
@@ -60,7 +56,7 @@ export async function encodePhoto(source: Source, details: Details, tools: Photo
 
 async function headOf(uri: string, { temporary }: PhotoTools) {
   if (Platform.OS === "web") return new Uint8Array(await (await blobAt(uri)).slice(0, HEAD_BYTES).arrayBuffer());
-  return temporary?.edit(uri, (file) => file.read(0, HEAD_BYTES));
+  return temporary?.head(uri, HEAD_BYTES);
 }
 
 async function described({ uri, width, height }: Photo, { format, fileName }: Details, tools: PhotoTools) {

@@ -6,7 +6,6 @@ import { Platform } from "react-native";
 import { NativeError, type Native, type PickedFile } from "../context";
 import type { PhotoOptions } from "../modules";
 import type { Libraries } from "./installed";
-import { sourceWithoutLocation } from "./location";
 import { preparePhoto } from "./photos";
 import type { TemporaryFiles } from "./temporary";
 import { prepareVideo } from "./videos";
@@ -18,10 +17,7 @@ export function pickers(
   temporary?: TemporaryFiles,
   options?: PhotoOptions,
 ): Pick<Native, "pickPhotos" | "takePhoto" | "pickMedia" | "recordVideo" | "pickFiles"> {
-  // Without the file system, a video or a file would be sent with its location.
-  const canErase = temporary !== undefined || Platform.OS === "web";
-  const pickFiles = documentPicker && canErase ? () => pickDocuments(documentPicker, temporary) : undefined;
-  // Without the manipulator, a photo would be sent with its location.
+  const pickFiles = documentPicker && (() => pickDocuments(documentPicker, temporary));
   if (!imagePicker || !imageManipulator) return { pickFiles };
   const tools = { ...options, imageManipulator, image, temporary };
 
@@ -57,7 +53,7 @@ export function pickers(
     pickPhotos: ({ limit = FILES_PER_MESSAGE } = {}) => fromLibrary(limit, { mediaTypes: ["images"] }),
     takePhoto: () => fromCamera({ mediaTypes: ["images"] }),
   };
-  if (!video || !canErase) return photos;
+  if (!video) return photos;
 
   // Only iOS applies these. Its own HEVC is large, and does not play everywhere.
   const videoExportPreset = imagePicker.VideoExportPreset.H264_1280x720;
@@ -77,8 +73,7 @@ async function pickDocuments(picker: Libraries["documentPicker"], temporary?: Te
   return Promise.all(
     (assets ?? []).map(async ({ file, name, mimeType, size, ...asset }) => {
       const uri = (await temporary?.own(asset.uri)) ?? asset.uri;
-      const source = await sourceWithoutLocation({ uri, file }, temporary);
-      return { source, uri, name, size, content_type: mimeType || "application/octet-stream" };
+      return { source: file ?? uri, uri, name, size, content_type: mimeType || "application/octet-stream" };
     }),
   );
 }

@@ -1,16 +1,10 @@
 // Copies that pickers and the share sheet need. They live in one folder, which each start and sign-out empties.
 
 import type { Libraries } from "./installed";
+import { withOpenFile } from "./open-file";
 
 /** The most characters in a file name. At four bytes each, they fit the limit of 255 bytes. */
 const NAME_CHARACTERS_MAX = 60;
-
-/** Await each call before the next: they share one position in the file. */
-interface OpenFile {
-  size: number;
-  read: (offset: number, length: number) => Promise<Uint8Array>;
-  write: (offset: number, bytes: Uint8Array) => Promise<void>;
-}
 
 export class TemporaryFiles {
   readonly #fs;
@@ -60,23 +54,10 @@ export class TemporaryFiles {
     if (file?.exists) file.delete();
   }
 
-  /** Opens a copy in the folder. Any other file is the user's own, and is refused. */
-  async edit<T>(uri: string, work: (file: OpenFile) => Promise<T>) {
-    if (!this.has(uri)) throw new Error("only a temporary copy can be edited");
-    const handle = new this.#fs.File(uri).open(this.#fs.FileMode.ReadWrite);
-    const at = (offset: number) => Object.assign(handle, { offset });
-    try {
-      const { size } = handle;
-      if (size === null) throw new Error("the file's size is unknown");
-      return await work({
-        size,
-        // Reading and writing are asynchronous from Expo SDK 58 on.
-        read: async (offset, length) => at(offset).readBytes(length),
-        write: async (offset, bytes) => at(offset).writeBytes(bytes),
-      });
-    } finally {
-      handle.close();
-    }
+  /** The first bytes of a copy in the folder. Any other file is the user's own, and is refused. */
+  async head(uri: string, length: number) {
+    if (!this.has(uri)) throw new Error("only a temporary copy can be opened");
+    return withOpenFile(this.#fs, uri, (file) => file.read(0, length));
   }
 
   /** Runs the image picker, and removes what it leaves behind: on iOS, the original of each video that it converts. */

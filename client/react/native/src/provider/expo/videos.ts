@@ -1,4 +1,4 @@
-// Prepares a video for sending: removes its location, and makes its thumbnail.
+// Prepares a video for sending: measures it, and makes its thumbnail.
 
 import type { ImagePickerAsset } from "expo-image-picker";
 import { Platform } from "react-native";
@@ -6,7 +6,6 @@ import { Platform } from "react-native";
 import type { PickedFile } from "../context";
 import { firstFrameInBrowser } from "./browser";
 import type { Libraries } from "./installed";
-import { sourceWithoutLocation } from "./location";
 import { encodePhoto, type PhotoTools } from "./photos";
 
 const THUMBNAIL_SIDE = 720;
@@ -27,7 +26,7 @@ export async function prepareVideo(asset: ImagePickerAsset, tools: VideoTools): 
   const encode = (frame: Parameters<typeof encodePhoto>[0]) =>
     encodePhoto(frame, { format: "jpeg", fileName: name }, { ...tools, maxSide: THUMBNAIL_SIDE });
 
-  const source = await sourceWithoutLocation(asset, tools.temporary);
+  const source = asset.file ?? uri;
   if (Platform.OS === "web") {
     const frame = await firstFrameInBrowser(uri).catch(() => undefined);
     const thumbnail = frame && (await encode(frame.uri).catch(() => undefined));
