@@ -63,6 +63,7 @@ export function notifyOfMessages(client, open) {
       const isOvertaken = (shown.get(conversation)?.message.seq ?? 0) > message.seq;
       if (!isEnded && !isOvertaken && !isAlertOver(client, message)) show(message, conversation, { renotify: true });
     }),
+    client.on("stopped", (code) => code === "signed_out" && closeAll()),
     client.on("change", () => {
       for (const [conversation, { message, body }] of shown) {
         if (isAlertOver(client, message)) close(conversation);

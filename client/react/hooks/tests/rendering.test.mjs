@@ -7,6 +7,7 @@ import { buildSync } from "esbuild";
 import { StrictMode, createElement as h, memo, useState } from "react";
 import { renderToString } from "react-dom/server";
 import { memoryStorage } from "tertulia-client";
+import { push } from "tertulia-client/push";
 import {
   ClientProvider,
   useClient,
@@ -213,6 +214,29 @@ test("StrictMode opens one connection, and the next user sees nothing of the las
 
   for (const user of [ME, BRUNO]) render(strictly(await server.client(t, user), h(Inbox)));
   assert.equal(element.textContent, `${BRUNO}: `);
+});
+
+test("without a user the push registration goes, and the data stays until a sign-out", async (t) => {
+  const { server, open } = await stage(t);
+  const [entries, calls] = [new Map(), []];
+  const fetch = async (url, { method }) => {
+    calls.push(`${method} ${new URL(url).pathname}`);
+    return new Response('{"device_id":"browser"}');
+  };
+  const options = { ...optionsOf(server, ME), storage: memoryStorage(entries), push: push(), fetch };
+  const opened = hook(t, await open(), useOpenClient, options);
+  await until("it is open", () => opened.now.client?.state === "online");
+  const { client } = opened.now;
+  await client.push.register({ token: "a push token" });
+  await client.push.settled();
+  await client.stop();
+  await client.send(client.direct(ANA), "unsent");
+
+  opened.give(null);
+  await until("the removal", () => calls.includes("DELETE /v1/devices/browser"));
+  assert.match([...entries.values()].join(), /unsent/);
+  await opened.now.signOut();
+  assert.deepEqual([calls.at(-1), entries.size], ["POST /v1/session/sign_out", 0]);
 });
 
 test("a storage that cannot be read is an error, until retry", async (t) => {

@@ -15,8 +15,10 @@ export class Push {
     register(registration: import("./device.js").Registration): Promise<void>;
     /** Ends notifications on this device. Resolves once that is stored. */
     unregister(): Promise<void>;
-    /** Resolves when the attempt that is under way has ended. */
-    settled(): Promise<void>;
+    /** Resolves when the attempt that is under way has ended, or after `timeoutMs`. */
+    settled({ timeoutMs }?: {
+        timeoutMs?: number;
+    }): Promise<void>;
     /** @returns {Promise<{ previews: boolean, quiet_hours: QuietHours | null }>} */
     preferences(): Promise<{
         previews: boolean;

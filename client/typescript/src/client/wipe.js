@@ -70,7 +70,7 @@ export async function wipe(core, encryption = core.encryption) {
  * @param {Promise<T>} work
  * @param {T} fallback
  */
-async function within(timeoutMs, work, fallback) {
+export async function within(timeoutMs, work, fallback) {
   let cancel = () => {};
   /** @type {Promise<T>} */
   const late = new Promise((resolve) => (cancel = deadline(timeoutMs, () => resolve(fallback))));

@@ -1,5 +1,6 @@
 // The API of `client.push`.
 
+import { within } from "../client/wipe.js";
 import { asError } from "../errors.js";
 import { Carried } from "./carried.js";
 import { Device } from "./device.js";
@@ -57,9 +58,10 @@ export class Push {
     return this.#device.want(null);
   }
 
-  /** Resolves when the attempt that is under way has ended. */
-  async settled() {
-    await this.#device.running;
+  /** Resolves when the attempt that is under way has ended, or after `timeoutMs`. */
+  async settled(/** @type {{ timeoutMs?: number }} */ { timeoutMs } = {}) {
+    const { running } = this.#device;
+    await (running && timeoutMs !== undefined ? within(timeoutMs, running, undefined) : running);
   }
 
   /** @returns {Promise<{ previews: boolean, quiet_hours: QuietHours | null }>} */

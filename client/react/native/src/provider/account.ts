@@ -1,13 +1,16 @@
 // The life cycle of one user's session, or of a guest's state without one. It does not use React.
 
-import { AppState } from "react-native";
+import { AppState, Platform } from "react-native";
 
 import type { ChatStatus } from "./context";
 import type { Unsubscribe } from "./modules";
 import type { AnyProviderProps } from "./props";
 import { asError } from "./registration";
-import { modulesOf, reporter, Session } from "./session";
+import { modulesOf, readLastUser, reporter, Session } from "./session";
 import { listenWithoutUser } from "./taps";
+
+/** How long an app may take to load its user at a start. After that, the last user counts as gone. */
+const LOADING_USER_MS = 10_000;
 
 let turn: Promise<unknown> = Promise.resolve();
 
@@ -19,6 +22,8 @@ export function inTurn<T>(work: () => Promise<T>): Promise<T> {
 }
 
 let mounted: Account | undefined;
+/** The account that was last mounted with a user. It outlasts its provider. */
+let latest: Account | undefined;
 let mounting: Promise<void> | undefined;
 let resolveMounting: (() => void) | undefined;
 
@@ -58,12 +63,16 @@ export class Account {
   /** Identifies the current mount. Each mount creates a new object. */
   #mount: object | undefined;
   #isSignedOut;
+  /** The account that had this storage before. A guest ends its notifications, and can sign it out. */
+  #former: Account | undefined;
   #stopListening: Unsubscribe | undefined;
 
   constructor(props: AnyProviderProps) {
     this.identity = identityOf(props);
     this.#props = props;
     this.#isSignedOut = isGuest(props);
+    const placeOf = ({ url, storage }: AnyProviderProps) => JSON.stringify([url, storage?.name]);
+    if (latest && placeOf(latest.#props) === placeOf(props)) this.#former = latest;
     this.#snapshot = { status: { state: this.#isSignedOut ? "signed_out" : "opening" } };
   }
 
@@ -81,9 +90,11 @@ export class Account {
     this.#mount = {};
     if (!this.#isSignedOut) setMounted(this);
     const appState = AppState.addEventListener("change", (state) => state === "active" && this.#retryOpening());
+    const stopWaiting = this.#silenceFormer();
     this.#open();
     return () => {
       appState?.remove();
+      stopWaiting?.();
       this.#mount = undefined;
       if (mounted === this) mounted = undefined;
       if (!this.#isSignedOut) this.#set({ state: "opening" });
@@ -96,11 +107,21 @@ export class Account {
 
   /** Also works while the storage opens, after it has failed to, and after the app has dropped the user. */
   signOut = async () => {
-    if (isGuest(this.#props)) return;
+    if (!isGuest(this.#props)) return this.#signOut(inTurn);
+    await inTurn(async () => {
+      const former = this.#former ?? (await this.#storedFormer())?.account;
+      if (former) await former.#signOut((work) => work());
+    });
+  };
+
+  async #signOut(run: (work: () => Promise<void>) => Promise<void>) {
+    // A browser's key store cannot be used after it was closed.
+    const reopens = Platform.OS === "web" && !this.#mount && !this.#isSignedOut;
     this.#isSignedOut = true;
     this.#set({ state: "signed_out" });
     try {
-      await inTurn(async () => {
+      await run(async () => {
+        if (reopens) this.#session = undefined;
         this.#session ??= await this.#openSession();
         await this.#session.signOut().finally(() => this.#listenWithoutUser());
       });
@@ -108,7 +129,43 @@ export class Account {
       this.#set({ state: "failed", error: asError(error), retry: () => void this.signOut().catch(this.#report) });
       throw error;
     }
-  };
+  }
+
+  /** Ends the former user's notifications. Returns what cancels the wait for an app that may be loading its user. */
+  #silenceFormer() {
+    const former = this.#former;
+    const later = (work: () => Promise<unknown>) => void inTurn(work).catch(this.#report);
+    const { push, userId } = this.#props;
+    if (!isGuest(this.#props)) {
+      this.#former = undefined;
+      // This user's registration replaces the former one's.
+      const replaces = former && String(former.#props.userId) !== String(userId) && !(push && push.shared);
+      if (replaces) later(async () => former.#session?.clearNotifications());
+    } else if (former) {
+      later(() => former.#silence());
+    } else if (push !== false) {
+      return afterTimeInFront(LOADING_USER_MS, () =>
+        later(async () => {
+          const stored = modulesOf(this.#props).notifications && (await this.#storedFormer());
+          if (stored?.isNotified) await stored.account.#silence();
+        }),
+      );
+    }
+  }
+
+  async #silence() {
+    if (this.#mount || this.#isSignedOut) return;
+    const session = (this.#session ??= await this.#openSession());
+    await session.silence().finally(() => session.close());
+  }
+
+  /** The user of an earlier run of the app. Their token is not known. */
+  async #storedFormer() {
+    const last = mounted ? null : await readLastUser(this.#props);
+    if (last?.url !== this.#props.url) return undefined;
+    this.#former = new Account({ ...this.#props, embedded: true, userId: last.userId, token: null });
+    return { account: this.#former, isNotified: last.isNotified };
+  }
 
   /** Sends the outbox, in the background too. */
   async flush() {
@@ -169,8 +226,24 @@ export class Account {
 
 const noToken = () => null;
 
+/** Calls `action` once the app has been in front for this long. In the background, a locked phone may hide the user. */
+function afterTimeInFront(delayMs: number, action: () => void): Unsubscribe {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const restart = () => {
+    clearTimeout(timer);
+    if (AppState.currentState === "active") timer = setTimeout(() => (stop(), action()), delayMs);
+  };
+  const appState = AppState.addEventListener("change", restart);
+  const stop = () => {
+    clearTimeout(timer);
+    appState?.remove();
+  };
+  restart();
+  return stop;
+}
+
 function setMounted(account: Account) {
-  mounted = account;
+  mounted = latest = account;
   resolveMounting?.();
   mounting = resolveMounting = undefined;
 }

@@ -103,7 +103,10 @@ export const useNative = () => useContext(NativeContext);
 export const useChatStatus = () => useContext(StatusContext);
 export const usePush = () => useContext(PushContext);
 
-/** Returns a function that signs out and removes the user's messages, files and notifications from the phone, offline too. */
+/**
+ * Returns a function that signs out and removes the user's messages, files and notifications from the phone, offline too.
+ * For a guest, it applies to the phone's last user.
+ */
 export function useSignOut(): () => Promise<void> {
   const client = useClient();
   const session = useContext(SessionContext);

@@ -17,6 +17,8 @@ interface Host {
   report: (error: unknown) => void;
 }
 
+const WITHDRAW_TIMEOUT_MS = 5_000;
+
 export const asError = (error: unknown) => (error instanceof Error ? error : new Error(String(error)));
 
 export class Registration {
@@ -33,6 +35,7 @@ export class Registration {
    */
   #attempt = 0;
   #isStopped = false;
+  #isWithdrawn = false;
   state: PushState = { status: "registering", enable: () => this.#enable() };
 
   constructor(client: Client, notifications: Notifications, host: Host) {
@@ -45,16 +48,29 @@ export class Registration {
     this.#isStopped = true;
   }
 
+  /** Call it when the client is online. */
   retry() {
-    if (this.#error) void this.refresh();
+    const isDue = this.#error || this.#isWithdrawn;
+    this.#isWithdrawn = false;
+    if (isDue) void this.refresh();
+  }
+
+  /** Removes the registration until the client is online again. Resolves with whether the cluster knows that. */
+  async withdraw() {
+    const { push } = this.#client;
+    this.#isWithdrawn = true;
+    this.#registered = "";
+    await push?.unregister();
+    await push?.settled({ timeoutMs: WITHDRAW_TIMEOUT_MS });
+    return !push || push.state === "none";
   }
 
   /** Call it whenever the permission, the token or the language may have changed. Never rejects. */
   async refresh(ask = !this.#hasAsked && !this.#client.isInBackground && this.#host.options().ask !== false) {
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#isWithdrawn) return;
     this.#hasAsked ||= ask;
     let attempt = ++this.#attempt;
-    const isStale = () => this.#isStopped || attempt !== this.#attempt;
+    const isStale = () => this.#isStopped || this.#isWithdrawn || attempt !== this.#attempt;
     try {
       // Android 13 shows no prompt before the app has a channel.
       const channelName = this.#host.options().channelName ?? this.#host.texts().channelName;
@@ -80,6 +96,7 @@ export class Registration {
   }
 
   publish() {
+    if (this.#isWithdrawn) return;
     const { push } = this.#client;
     const error = this.#error ?? (push?.state === "refused" ? (push.error ?? undefined) : undefined);
     let status: PushState["status"] = push?.state === "registered" ? "registered" : "registering";

@@ -11,6 +11,7 @@ import { Background } from "./background";
 import { NO_PUSH, type Native } from "./context";
 import type { OpenEncryption } from "./encryption";
 import { defaultModules } from "./expo";
+import { lastUserIn } from "./last-user";
 import { overridden, type NativeModules, type Unsubscribe } from "./modules";
 import type { AnyProviderProps, TertuliaProviderProps } from "./props";
 import { asError, Registration } from "./registration";
@@ -35,7 +36,7 @@ export function modulesOf({ encryption, modules, photos, storage }: AnyProviderP
   return overridden({ ...defaultModules(name, photos), ...openDatabase }, modules);
 }
 
-/** Ends the attempts to invalidate the push token of a user who signed out offline. */
+/** Ends the attempts to invalidate the push token of a user who left while the cluster could not be told. */
 let stopInvalidating: Unsubscribe | undefined;
 
 /** If this fails, the chat does not open: it must not go on without encryption. */
@@ -46,10 +47,34 @@ async function openEncryption(props: Props, { openDatabase }: NativeModules) {
   return encryption.open({ userId, storageName: storage?.name ?? DEFAULT_NAME, openDatabase, report: reporter(props) });
 }
 
-async function openClient(props: Props, modules: NativeModules, encryption?: OpenEncryption) {
+function withStorageOf<T>(
+  props: AnyProviderProps,
+  { openDatabase }: NativeModules,
+  work: (storage: ClientOptions["storage"]) => Promise<T>,
+) {
+  const { encryption, options, storage } = props;
+  if (!openDatabase || options?.storage) return work(options?.storage);
+  return withStorage(
+    openDatabase,
+    { ...storage, isPrivate: Boolean(encryption) },
+    reporter(() => props),
+    work,
+  );
+}
+
+/** Call it only while no session is open. */
+export const readLastUser = (props: AnyProviderProps) =>
+  withStorageOf(props, modulesOf(props), (storage) => lastUserIn(storage).read());
+
+function openClient(props: Props, modules: NativeModules, encryption?: OpenEncryption) {
   const { url, userId, options, storage: storageOptions = {} } = props();
-  const open = (storage?: ClientOptions["storage"]) =>
-    Client.open({
+  if (!modules.openDatabase && !options?.storage)
+    reporter(props)(
+      "Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase",
+    );
+  return withStorageOf(props(), modules, async (storage) => ({
+    lastUser: lastUserIn(storage),
+    client: await Client.open({
       platform: Platform.OS,
       version: versionOf(modules),
       previews: "onScreen",
@@ -66,14 +91,8 @@ async function openClient(props: Props, modules: NativeModules, encryption?: Ope
         const { token } = props();
         return typeof token === "function" ? token(refused) : token;
       },
-    });
-  const report = reporter(props);
-  if (modules.openDatabase && !options?.storage) {
-    return withStorage(modules.openDatabase, { ...storageOptions, isPrivate: Boolean(encryption) }, report, open);
-  }
-  if (!options?.storage)
-    report("Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase");
-  return open(options?.storage);
+    }),
+  }));
 }
 
 export const versionOf = ({ appVersion }: NativeModules) => /\d+(\.\d+){0,2}/.exec(appVersion ?? "")?.[0] ?? "1.0.0";
@@ -106,11 +125,13 @@ export class Session {
   readonly #registration?: Registration;
   readonly #background;
   readonly #unsent;
+  readonly #lastUser;
   readonly #props;
   readonly #report;
   readonly #listeners = new Set<() => void>();
   readonly #subscriptions: (Unsubscribe | undefined)[] = [];
   #signingOut: Promise<void> | undefined;
+  #isSilenced = false;
 
   static async open(props: Props) {
     const modules = modulesOf(props());
@@ -128,8 +149,14 @@ export class Session {
     }
   }
 
-  private constructor(client: Client, modules: NativeModules, props: Props, device?: OpenEncryption) {
+  private constructor(
+    { client, lastUser }: Awaited<ReturnType<typeof openClient>>,
+    modules: NativeModules,
+    props: Props,
+    device?: OpenEncryption,
+  ) {
     this.client = client;
+    this.#lastUser = lastUser;
     this.encryption = device && { device, screens: props().encryption?.screens };
     this.modules = modules;
     this.#props = props;
@@ -165,7 +192,7 @@ export class Session {
 
   start() {
     const { client } = this;
-    stopInvalidating?.();
+    this.#claimPhone();
     this.#subscriptions.push(
       ...this.#background.listen(),
       this.modules.watchNetwork?.((isConnected) => client.network(isConnected)),
@@ -175,7 +202,12 @@ export class Session {
       }),
       client.on("change", () => this.#registration?.publish()),
       client.on("change", () => void this.#unsent.update()),
-      client.on("connection", (state) => state === "online" && this.#registration?.retry()),
+      client.on("connection", (state) => {
+        if (state !== "online") return;
+        if (this.#isSilenced) this.#claimPhone();
+        this.#registration?.retry();
+      }),
+      client.on("stopped", (code) => code === "signed_out" && void this.silence().catch(this.#report)),
       ...(this.alerts?.listen(() => this.refreshPush()) ?? []),
     );
     this.connect();
@@ -207,6 +239,34 @@ export class Session {
     }
   }
 
+  /** Ends the notifications of a user who has gone away, and keeps their data. The session need not be started. */
+  async silence() {
+    if (this.#signingOut || this.#isSilenced) return;
+    this.#isSilenced = true;
+    const [serverKnows] = await Promise.all([this.#registration?.withdraw(), this.clearNotifications()]);
+    if (this.#signingOut || !this.#isSilenced) return;
+    const done = () => void (this.#signingOut || this.#remember({ isNotified: false }));
+    if (serverKnows === false) this.#invalidateToken(done);
+    else done();
+    // One may have arrived meanwhile.
+    await this.clearNotifications();
+  }
+
+  async clearNotifications() {
+    await Promise.all([this.#unsent.clear(), this.alerts?.clear().catch(this.#report)]);
+  }
+
+  #claimPhone() {
+    stopInvalidating?.();
+    this.#isSilenced = false;
+    void this.#remember({ isNotified: true });
+  }
+
+  #remember({ isNotified }: { isNotified: boolean }) {
+    const { url, userId } = this.#props();
+    return this.#lastUser.save({ url, userId: String(userId), isNotified });
+  }
+
   signOut() {
     return (this.#signingOut ??= this.#wipe().catch((error) => {
       this.#signingOut = undefined;
@@ -216,28 +276,30 @@ export class Session {
 
   async #wipe() {
     this.#unsubscribe();
+    await this.#lastUser.forget(String(this.#props().userId));
     const { serverKnows, isBackupUnfinished } = await this.client.signOutAndWipe().catch(async (error) => {
       if (!isCorrupt(error) || !(await destroyStorage(this.#props().storage?.name))) throw error;
       return { serverKnows: false, isBackupUnfinished: false };
     });
     if (isBackupUnfinished) this.#report("The user has signed out before the backup had all keys");
     if (!serverKnows && this.alerts) this.#invalidateToken();
-    await Promise.all([
-      this.#unsent.clear(),
-      this.alerts?.clear().catch(this.#report),
-      this.modules.clearCaches?.().catch(this.#report),
-    ]);
+    await Promise.all([this.clearNotifications(), this.modules.clearCaches?.().catch(this.#report)]);
     this.#props().onSignedOut?.();
   }
 
   /** Invalidates the push token, because the cluster still has it. On Android that must wait for a network. */
-  #invalidateToken() {
+  #invalidateToken(done?: () => void) {
+    stopInvalidating?.();
     const stop = () => {
       if (stopInvalidating !== stop) return;
       stopInvalidating = undefined;
       unwatch?.();
     };
-    const attempt = () => void this.modules.notifications?.invalidateToken?.().then(stop, this.#report);
+    const invalidated = () => {
+      if (stopInvalidating === stop) done?.();
+      stop();
+    };
+    const attempt = () => void this.modules.notifications?.invalidateToken?.().then(invalidated, this.#report);
     const unwatch = this.modules.watchNetwork?.((isConnected) => isConnected && attempt());
     stopInvalidating = stop;
     attempt();

@@ -2,8 +2,11 @@ import { phone } from "./phone";
 
 import { beforeEach, expect, jest, test } from "@jest/globals";
 import { act } from "@testing-library/react-native";
+import { memoryStorage } from "tertulia-client";
 import { expoSqlite } from "tertulia-client/sqlite";
 
+import { userKey } from "../../../../typescript/src/model/ids.js";
+import { inTurn } from "../../src/provider/account";
 import { becomes, mount, textsOf } from "./mount";
 import { CHAT, idOf, message, offlineAna, tray } from "./offline";
 
@@ -68,6 +71,82 @@ test("a sign-out that the app calls after dropping its user still wipes, with th
   app.update({ userId: "carla", token: "carla's token", options: {} });
   await act(signOut);
   expect([phone.filesWith("left behind"), [...new Set(tokens)]]).toEqual([[], ["Bearer ana's token"]]);
+});
+
+/** A cluster that has registered the phone. It answers only REST. */
+async function registeredAna(changes) {
+  const calls = [];
+  const fetch = async (url, { method }) => {
+    if (url.includes("/v1/poll")) throw new TypeError("Network request failed");
+    calls.push(`${method} ${new URL(url).pathname}`);
+    return { ok: true, status: 200, text: async () => '{"device_id":"phone"}' };
+  };
+  const [entries, key] = [new Map(), `tertulia.push1.${userKey("ana")}`];
+  const registration = { token: phone.token };
+  entries.set(key, JSON.stringify({ wanted: registration, sent: { registration, id: "phone" } }));
+  const props = { ...ana, options: { fetch, storage: memoryStorage(entries) }, ...changes };
+  const app = await mount(props);
+  await reaches(app, "ready");
+  await app.client.send(app.client.direct("bruno"), "waiting");
+  await act(() => phone.setAppState("background"));
+  await phone.notify(message(1), "hers");
+  await becomes(() => phone.scheduled.size, 1);
+  return { app, calls, props, hasData: () => [...entries.values()].join().includes("waiting") };
+}
+
+test("a user who goes away gets no more notifications, and keeps their data until a sign-out", async () => {
+  const { app, calls, hasData } = await registeredAna();
+  app.update({ userId: undefined, token: null });
+  await becomes(() => [calls, tray(), phone.scheduled.size], [["DELETE /v1/devices/phone"], [], 0]);
+  expect([hasData(), phone.token === null]).toEqual([true, false]);
+
+  app.update({});
+  await reaches(app, "ready");
+  expect(textsOf(app.client, app.client.direct("bruno"))).toEqual(["waiting"]);
+  await becomes(() => app.client.push.state, "pending");
+
+  app.update({ userId: null, token: null });
+  await act(app.signOut);
+  expect(hasData()).toBe(false);
+});
+
+test("a token of `null` invalidates the push token, because the cluster cannot be told", async () => {
+  let token = "a token";
+  const { app, hasData } = await registeredAna({ token: () => token });
+  app.unmount();
+  token = null;
+  await act(() => phone.setAppState("active"));
+  app.update({});
+  await becomes(() => [phone.token, tray()], [null, []]);
+  await act(async () => phone.setAppState("active"));
+  expect([phone.token, hasData(), app.errors]).toEqual([null, true, []]);
+});
+
+test("the next user does not see the former one's notifications", async () => {
+  const { app } = await registeredAna();
+  app.update({ userId: "carla" });
+  await becomes(tray, []);
+});
+
+test("an app that starts without its last user ends their notifications in front, and can sign them out", async () => {
+  const { app: before, props, hasData } = await registeredAna();
+  before.unmount();
+  const timers = jest.spyOn(globalThis, "setTimeout");
+  const waits = () => timers.mock.calls.filter(([, ms]) => ms === 10_000).map(([action]) => action);
+  // With another name, the provider knows the user only from the storage, as in a new process.
+  const app = await mount({ ...props, userId: null, token: null, storage: { name: "restarted" } });
+  await act(() => inTurn(async () => {}));
+  timers.mockClear();
+  expect([phone.token === null, tray()]).toEqual([false, ["hers"]]);
+  phone.setAppState("active");
+  const [elapse] = waits();
+  timers.mockRestore();
+  elapse();
+  await becomes(() => [phone.token, tray(), hasData()], [null, [], true]);
+  app.unmount();
+
+  await act((await mount({ ...props, userId: null, token: null, storage: { name: "again" } })).signOut);
+  expect(hasData()).toBe(false);
 });
 
 test("a failed storage leaves the app on screen, and is retried by the user or on returning to the app", async () => {
