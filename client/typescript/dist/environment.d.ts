@@ -2,6 +2,8 @@
 export function globalWebSocket(): WebSocketClass | undefined;
 /** @returns {Fetch | null} */
 export function globalFetch(): Fetch | null;
+/** `localStorage` on a web page that may use it. Node has that global too, but no `document`. */
+export function pageStorage(): import("./storage/storage.js").WebStorageLike | null | undefined;
 export function abortController(): {
     signal: unknown;
     abort(): void;

@@ -26,6 +26,7 @@
 
 const globals = /** @type {{ WebSocket?: WebSocketClass, crypto?: { getRandomValues?: FillRandom },
  *   performance?: { now?: () => number }, fetch?: Fetch, navigator?: { product?: string },
+ *   document?: unknown, localStorage?: import("./storage/storage.js").WebStorageLike | null,
  *   AbortController?: new () => { signal: unknown, abort(): void } }} */ (globalThis);
 
 /** @returns {WebSocketClass | undefined} */
@@ -36,6 +37,16 @@ export function globalWebSocket() {
 /** @returns {Fetch | null} */
 export function globalFetch() {
   return globals.fetch ?? null;
+}
+
+/** `localStorage` on a web page that may use it. Node has that global too, but no `document`. */
+export function pageStorage() {
+  try {
+    return globals.document ? globals.localStorage : undefined;
+  } catch {
+    // The browser denies it, as in a third-party frame.
+    return undefined;
+  }
 }
 
 export const isReactNative = () => globals.navigator?.product === "ReactNative";

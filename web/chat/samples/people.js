@@ -2,7 +2,7 @@
 // sign-in, so they answer only while it is open. Their messages have fixed `temp_id`s: two windows make no duplicates.
 
 import { files, memoryFiles } from "../../elements/tertulia-client/files/index.js";
-import { Client } from "../../elements/tertulia-client/index.js";
+import { Client, memoryStorage } from "../../elements/tertulia-client/index.js";
 import { messagesView, showsMessage, vote } from "../../elements/tertulia-client/views/index.js";
 import { VERSION } from "../../elements/version.js";
 import { PEOPLE, answerTo, introduce } from "./script.js";
@@ -55,6 +55,7 @@ async function start(accounts, { login, name, face }, index, userId, end) {
     token,
     platform: "web",
     version: VERSION,
+    storage: memoryStorage(),
     cache: null,
     files: files({ store: memoryFiles() }),
   });

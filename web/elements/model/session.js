@@ -72,7 +72,7 @@ export class Session {
       // Each tab has its own cache, so that two of them do not overwrite each other's.
       cache: webStorage(tabStorage),
       rooms: rooms(),
-      ...(account.visits ? { ...asVisitor(), storage: undefined } : {}),
+      ...(account.visits && asVisitor()),
     });
     return new Session(client, encryption, account);
   }

@@ -44,7 +44,7 @@ export class Core {
     /** @type {Screen} */
     screen: Screen;
     isWiped: boolean;
-    random: import("../environment.js").FillRandom;
+    random: typeof fillRandom;
     stores: Store[];
     cacheStore: Store | null;
     features: Features;
@@ -135,6 +135,7 @@ import { Background } from "./background.js";
 import { Reading } from "./reading.js";
 import { Previews } from "./previews.js";
 import { Screen } from "./screen.js";
+import { fillRandom } from "../environment.js";
 import { Store } from "../storage/store.js";
 import { Features } from "./features.js";
 import { Clock } from "./clock.js";

@@ -13,7 +13,8 @@
  *   `null` where the user is signed out; what it throws is tried again later
  * @property {string} platform `ios`, `android`, `web`, …
  * @property {string} version the app's, as `2.10.3`
- * @property {KeyValueStorage | AsyncStorageLike} [storage] keeps the outbox, and the cache; in memory if left out
+ * @property {KeyValueStorage | AsyncStorageLike} [storage] keeps the outbox, and the cache. If left out, a web page keeps
+ *   the outbox in `localStorage`, and everything else is in memory
  * @property {KeyValueStorage | AsyncStorageLike | null} [cache] another place for rows and windows; `null` for none
  * @property {boolean | "onScreen"} [previews] the list comes with its last messages and counts; events and full settings are
  *   fetched when a conversation is shown. With `"onScreen"`, the newest rows come first, and only rows on screen get their
@@ -136,7 +137,8 @@ export type ClientOptions = {
      */
     version: string;
     /**
-     * keeps the outbox, and the cache; in memory if left out
+     * keeps the outbox, and the cache. If left out, a web page keeps
+     * the outbox in `localStorage`, and everything else is in memory
      */
     storage?: import("../storage/storage.js").KeyValueStorage | import("../storage/storage.js").AsyncStorageLike | undefined;
     /**

@@ -10,6 +10,7 @@ export function rooms(): {
 };
 export function asVisitor(): {
     userId: string;
+    storage: import("../storage/storage.js").KeyValueStorage;
     cache: null;
     rooms: {
         attach: (core: Core) => ClientRooms;

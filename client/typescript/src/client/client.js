@@ -6,6 +6,7 @@ import { excerpt, isMine, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
 import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 import { timed } from "../model/disappear.js";
+import { memoryStorage } from "../storage/storage.js";
 import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
 import { lookUp } from "./look-up.js";
@@ -39,7 +40,7 @@ export class Client extends ClientBase {
   /** An empty client that never connects, for the time without a user. Its writes reject with `signed_out`. */
   static placeholder() {
     const WebSocket = /** @type {any} */ (Object);
-    const core = new Core({ url: "ws://none", userId: APP_ID, token: () => null, platform: "", version: "", cache: null, WebSocket });
+    const core = new Core({ url: "ws://none", userId: APP_ID, token: () => null, platform: "", version: "", storage: memoryStorage(), cache: null, WebSocket });
     core.isWiped = core.rest.isClosed = core.names.isUnreachable = true;
     core.stoppedBy = "signed_out";
     core.send = core.keeper.add = core.connection.request = () => Promise.reject(signedOut());

@@ -1,7 +1,7 @@
 // The client's parts, and how they work together: what a welcome, a push, a row and a change in the outbox mean to each.
 // What an app asks of them is in `client.js`.
 
-import { endpointOf, fillRandom } from "../environment.js";
+import { endpointOf, fillRandom, pageStorage } from "../environment.js";
 import { failure } from "../errors.js";
 import { Emitter } from "../events.js";
 import { updateCopies } from "../model/copies.js";
@@ -11,7 +11,7 @@ import { isVote } from "../model/revise.js";
 import { dropOutdatedPreview } from "../model/summary.js";
 import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
-import { memoryStorage, storageOf } from "../storage/storage.js";
+import { memoryStorage, storageOf, webStorage } from "../storage/storage.js";
 import { Store } from "../storage/store.js";
 import { Background } from "./background.js";
 import { Blocks } from "./blocks.js";
@@ -104,8 +104,11 @@ export class Core {
     this.screen = new Screen(this, options.previews === "onScreen");
     this.random = options.random ?? fillRandom;
     const failed = (/** @type {import("../errors.js").StorageError} */ error) => this.#storageFailed(error);
-    const store = new Store(storageOf(options.storage ?? memoryStorage()), failed);
-    const cacheStore = options.cache ? new Store(storageOf(options.cache), failed) : store;
+    const ofPage = options.storage ? undefined : pageStorage();
+    const store = new Store(ofPage ? webStorage(ofPage) : storageOf(options.storage ?? memoryStorage()), failed);
+    // A page's tabs share its storage, and must not share a cache.
+    const cache = options.cache ?? (ofPage && memoryStorage());
+    const cacheStore = cache ? new Store(storageOf(cache), failed) : store;
     this.stores = [store, cacheStore];
     this.cacheStore = options.cache === null ? null : cacheStore;
     this.features = new Features(key, this.cacheStore);

@@ -4,6 +4,7 @@ import { Clock } from "../client/clock.js";
 import { Connection } from "../client/connection.js";
 import { webSocketOf } from "../client/options.js";
 import { endpointOf, fillRandom } from "../environment.js";
+import { memoryStorage } from "../storage/storage.js";
 import { ClientRooms } from "./client-rooms.js";
 import { Rooms } from "./rooms.js";
 
@@ -20,6 +21,7 @@ export const rooms = () => ({ attach: (/** @type {Core} */ core) => new ClientRo
 /** Options for `Client.open` with a visitor's `token`. Such a client serves the views and kits, and can only watch its room. */
 export const asVisitor = () => ({
   userId: VISITOR_ID,
+  storage: memoryStorage(),
   cache: null,
   rooms: { attach: (/** @type {Core} */ core) => new ClientRooms(core, null) },
 });

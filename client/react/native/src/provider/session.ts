@@ -68,7 +68,7 @@ export const readLastUser = (props: AnyProviderProps) =>
 
 function openClient(props: Props, modules: NativeModules, encryption?: OpenEncryption) {
   const { url, userId, options, storage: storageOptions = {} } = props();
-  if (!modules.openDatabase && !options?.storage)
+  if (!modules.openDatabase && !options?.storage && Platform.OS !== "web")
     reporter(props)(
       "Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase",
     );
