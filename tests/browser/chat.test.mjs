@@ -543,7 +543,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await toMessage();
     await fromMenu("Forward");
     await page.keyboard.type(`${carla.name}\n`);
-    await page.getByText("Forwarded from Bruno").waitFor();
+    await page.getByTestId("message").getByText("Forwarded", { exact: true }).waitFor();
     assert.equal(await page.getByTestId("peer-name").textContent(), carla.name);
   });
 

@@ -4,12 +4,10 @@ import { bodyOf } from "../model/content.js";
 import { infoOf } from "../model/rights.js";
 import { TextParser, hasMarkdown, loadMarkdown } from "../model/text-parser.js";
 import { isLive } from "../options.js";
-import { APP_ID } from "../tertulia-client/index.js";
 import { isLoneEmoji } from "../tertulia-client/text/index.js";
 import {
   eventsOfRow,
   hasRightToLeft,
-  isolated,
   isTooLong,
   mayReact,
   maySendAgain,
@@ -124,7 +122,7 @@ export class MessageView {
   update(/** @type {MessageRow} */ item) {
     const { app, conversation, unreadReplies } = this.#in;
     const { event, quote } = item;
-    const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...mentionedIn(item)];
+    const people = [item.sender, quote?.event?.sender_id, ...mentionedIn(item)];
     people.push(...(item.answer?.approvals.flatMap((it) => it.approvers) ?? []));
     const state = [
       item,
@@ -225,22 +223,19 @@ export class MessageView {
     ]);
   }
 
-  /** What it answers, or where it was forwarded from. */
+  /** What it answers, and whether it was forwarded. */
   #drawOrigin(/** @type {MessageRow} */ { event, quote, quoted }) {
     const { app, reveal } = this.#in;
-    // The sender names the original's author, and must not be able to speak for the app.
-    const author = event?.forwarded_from?.sender_id;
-    const from =
-      author &&
-      (author === APP_ID ? t.forwarded : format(t.web.forwardedFrom, { name: isolated(nameOf(app.client, author)) }));
+    // Nothing proves who wrote the original, so no author is named.
+    const isForwarded = Boolean(event?.forwarded_from);
     const [who, what] = quoted
       ? [
           nameOf(app.client, quoted.sender),
           summaryOf(words, { ...quoted, event: quote?.event, isEncrypted: Boolean(quote?.event?.ciphertext) }),
         ]
       : ["", t.earlierMessage];
-    redraw(this.#origin, [from, quote?.id, who, what], () => [
-      from && h("p", { class: "forwarded" }, icons.forward(), h("span", {}, from)),
+    redraw(this.#origin, [isForwarded, quote?.id, who, what], () => [
+      isForwarded && h("p", { class: "forwarded" }, icons.forward(), h("span", {}, t.forwarded)),
       quote &&
         button(
           { class: "quote", testid: "quote", onclick: () => reveal(quote.id) },
