@@ -112,6 +112,7 @@ export const OPTION_TYPES = {
   findPeople: ["function"],
   openLink: ["function"],
   linkPreview: ["function"],
+  encryptedLinkPreviews: ["boolean"],
   placePicture: ["function"],
   reactions: ["array"],
   suggestions: ["array"],

@@ -175,3 +175,16 @@ test("the unread line is above the first unread message, although the back end h
     ["day", "unread", "first", "by the back end", "second"],
   );
 });
+
+test("a link in an encrypted chat is looked up only if the app asks for that", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const lookUps = (...steps) => {
+    const [linkPreview, draft] = [t.mock.fn(), new LinkDraft(() => {})];
+    for (const options of steps) draft.update("https://example.org/secret", { linkPreview, ...options });
+    t.mock.timers.tick(500);
+    return linkPreview.mock.callCount();
+  };
+  assert.equal(lookUps({ isEncrypted: true }), 0);
+  assert.equal(lookUps({ isEncrypted: false }, { isEncrypted: true }), 0, "encryption began while the user typed");
+  assert.equal(lookUps({ isEncrypted: true, encryptedLinkPreviews: true }), 1);
+});

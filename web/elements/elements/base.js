@@ -181,6 +181,11 @@ export class TertuliaElement extends Base {
    */
   linkPreview;
   /**
+   * With `true`, `linkPreview` is also asked in encrypted chats, and so learns the addresses that users type there.
+   * @type {boolean | undefined}
+   */
+  encryptedLinkPreviews;
+  /**
    * The address of a map's picture for a place. Without it, places fetch nothing.
    * @type {((position: { latitude: number, longitude: number }) => string | undefined) | undefined}
    */

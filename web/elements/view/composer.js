@@ -270,7 +270,9 @@ export class Composer {
   }
 
   #drawCard(/** @type {string} */ text) {
-    this.#linkDraft.update(text, { linkPreview: this.#app.options.linkPreview, markup: contentRules.markup });
+    const { linkPreview, encryptedLinkPreviews } = this.#app.options;
+    const isEncrypted = this.#app.client.isEncrypted(this.#conversation);
+    this.#linkDraft.update(text, { linkPreview, markup: contentRules.markup, isEncrypted, encryptedLinkPreviews });
     const { link } = this.#linkDraft;
     const onclick = () => this.#linkDraft.remove();
     redraw(this.#card, link?.url, () =>

@@ -39,6 +39,8 @@ export interface Behavior {
   openLink?: (url: string) => unknown;
   /** Describes the first link of a draft, usually by asking your back end. Without it, users send no cards. */
   linkPreview?: (url: string) => Promise<LinkPreview | null | undefined>;
+  /** With `true`, `linkPreview` is also asked in encrypted chats, and so learns the addresses that users type there. */
+  encryptedLinkPreviews?: boolean;
   /** What the composer does not offer: `files`, `voice`, `polls`, `places`. */
   without?: ComposerFeature[];
   /** The phone's position, such as from `expo-location`. Without it, a place has only a name or an address. */

@@ -4,7 +4,8 @@ import "./mocks";
 
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { act, configure, fireEvent, render, screen, waitFor } from "@testing-library/react-native";
-import { AccessibilityInfo } from "react-native";
+import { useState } from "react";
+import { AccessibilityInfo, Pressable } from "react-native";
 import { directConversationId, newUlid } from "tertulia-client";
 import { ClientProvider } from "tertulia-react";
 import { Button, Messenger, ScreensProvider, useOverlay } from "tertulia-react-native/screens";
@@ -82,6 +83,29 @@ test("Encrypt says that it is for everybody, and changes the chat's setting", as
   await press("Encrypt");
   await until("the update", () => server.heardOf("conversation:update").length > 0);
   expect(server.heardOf("conversation:update")[0].data.change).toEqual({ settings: { encryption_on: true } });
+});
+
+test("a link in an encrypted chat is previewed only with encryptedLinkPreviews", async () => {
+  const linkPreview = jest.fn(async () => ({ title: "The lake" }));
+  function App() {
+    const [asks, setAsks] = useState(false);
+    return (
+      <>
+        <Pressable role="button" aria-label="Allow" onPress={() => setAsks(true)} />
+        <Messenger linkPreview={linkPreview} encryptedLinkPreviews={asks} />
+      </>
+    );
+  }
+  commit("omar", sealed("Hello"));
+  await show(undefined, <App />);
+  await press(/^Omar/);
+  const field = await screen.findByLabelText("Message");
+  await fireEvent.changeText(field, "https://example.org/secret");
+  // A lookup starts after 500 ms, and a draft is stored after 800 ms.
+  await until("the stored draft", () => client.direct("omar").localDraft || client.direct("omar").kept.draft);
+  expect(linkPreview).not.toHaveBeenCalled();
+  await press("Allow");
+  await screen.findByText("The lake");
 });
 
 test("a chat that refuses encryption has a notice in place of the composer, and does not offer Encrypt", async () => {

@@ -24,14 +24,17 @@ export class LinkDraft {
   /**
    * Call it with each new text of the draft, and with an empty text when the draft ends.
    * @param {string} text
-   * @param {{ linkPreview?: (url: string) => Card | null | undefined | Promise<Card | null | undefined>, markup?: boolean }} [options]
+   * @param {{ linkPreview?: (url: string) => Card | null | undefined | Promise<Card | null | undefined>, markup?: boolean,
+   *   isEncrypted?: boolean, encryptedLinkPreviews?: boolean }} [options] where the chat `isEncrypted`, `linkPreview` is asked only
+   *   with `encryptedLinkPreviews`
    */
-  update(text, { linkPreview, markup } = {}) {
-    const url = linkPreview && linksOf(parse(text, { markup })).find(webHostOf);
+  update(text, { linkPreview, markup, isEncrypted, encryptedLinkPreviews } = {}) {
+    const mayAsk = linkPreview && (!isEncrypted || encryptedLinkPreviews);
+    const url = mayAsk ? linksOf(parse(text, { markup })).find(webHostOf) : undefined;
     if (url === this.#url) return;
     this.#url = url;
     this.remove();
-    if (!url) return;
+    if (!url || !linkPreview) return;
     const lookUp = async () => {
       const card = await linkPreview(url);
       if (!card?.title || url !== this.#url) return;

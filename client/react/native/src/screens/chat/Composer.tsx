@@ -69,7 +69,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const findPeople = useStable(async (text: string) => behavior.findPeople?.(text) ?? []);
   const draft = useComposer(chat.id, { thread, markup: t.content.markup, findPeople });
   const [input, inputProps] = [useRef<ComponentRef<typeof TextInput>>(null), useInputProps(t.message)];
-  const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
+  const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text, chat);
   const subject = draft.editing ?? draft.replyTo;
   const subjectKey = subject?.key;
   useEffect(() => {
