@@ -9,7 +9,7 @@ BEGIN
     RETURN encode(substr(stored_field(p_settings, 'belongs_to'), 3), 'hex')::uuid;
 END $$;
 
--- Nodes of the previous release call this.
+-- The previous release's commit_events calls this until a node has replaced it.
 CREATE OR REPLACE FUNCTION belongs_to_somebody(p_slot integer, p_conversation uuid) RETURNS boolean
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 BEGIN

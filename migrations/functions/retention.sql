@@ -64,7 +64,7 @@ CREATE OR REPLACE FUNCTION rule_place(p_kind smallint, p_large boolean) RETURNS 
     SELECT p_kind + p_large::integer
 $$;
 
--- Nodes of the previous release call this.
+-- The previous release's commit_events calls this until a node has replaced it.
 CREATE OR REPLACE FUNCTION is_under_retention(p_slot integer, p_conversation uuid) RETURNS boolean
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 BEGIN

@@ -165,8 +165,8 @@ export class ConversationCalls {
      */
     online(conversationId: string): Promise<string[]>;
     /**
-     * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`. With the setting
-     * `app_owned`, it has no owner and needs no members.
+     * `as_user` owns the group. Without it the app does, and the group needs no members. The event has its
+     * `conversation_id`.
      * @param {string} name
      * @param {readonly UserId[]} [users]
      * @param {ChangeOptions & { conversation_id?: string, settings?: ConversationChange["settings"] }} [options]

@@ -297,9 +297,9 @@ export type ConversationSettings = {
     disappear_after_s: number;
     /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. Set by members or the back end. */
     disappear_from: TimerStart;
-    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by the back end. */
     retention_days: number;
-    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by the back end. */
     retention_messages: number;
     /** What the conversation is to the app, such as `match` or `order`. Set by the back end. */
     type: string;
@@ -325,7 +325,7 @@ export type ConversationSettings = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
-    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. Set by the back end, only in groups. Scope: `ownership:write`. */
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of the first user who is named. It is set only once. Set by the back end. Scope: `teams:write`. */
     team?: string;
@@ -347,13 +347,13 @@ export type ConversationSettings = {
     reactions?: AllowedReactions;
     /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
-    /** Declares that the conversation belongs to no team. With `conversations.strict_teams` it needs this or a `team`. Set by the back end. Scope: `teams:write`. */
+    /** Declares that the conversation belongs to no team. With teams, it needs this or a `team`. Set by the back end. Scope: `teams:write`. */
     teamless?: boolean;
-    /** Lets the audience `users` react and write under `conversations.strict_teams`. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`. */
+    /** Lets the audience `users` react and write in a cluster with teams. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`. */
     spans_teams?: boolean;
     /** The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them. Set by the back end, only in groups. Scope: `rooms:write`. */
     room_set?: string;
-    /** Whether users can neither delete nor edit messages, nor set timers or retention. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
+    /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
 };
 
@@ -501,7 +501,7 @@ export type Event = {
     mentions?: string[];
     /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
     mentions_all?: boolean;
-    /** The sender and time of the original. The server does not check them. */
+    /** Marks a forward. In an event, `sender_id` is always the event's own sender. The server does not check the time. */
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
@@ -588,7 +588,7 @@ export type FileAttachment = {
     receipt?: string;
 };
 
-/** The original sender and time of a forwarded message, as claimed by the user who forwards it. */
+/** Who has forwarded a message, and the time of the original as they claim it. */
 export type ForwardedFrom = {
     sender_id: string;
     created_at_ms: number;
@@ -763,7 +763,7 @@ export type MessageContent = {
     mentions?: string[];
     /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
     mentions_all?: boolean;
-    /** The sender and time of the original. The server does not check them. */
+    /** Marks a forward. In an event, `sender_id` is always the event's own sender. The server does not check the time. */
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
@@ -1033,7 +1033,7 @@ export type SendMessage = {
     mentions?: string[];
     /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
     mentions_all?: boolean;
-    /** The sender and time of the original. The server does not check them. */
+    /** Marks a forward. In an event, `sender_id` is always the event's own sender. The server does not check the time. */
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
@@ -1083,9 +1083,9 @@ export type SettingsChange = {
     disappear_after_s?: number;
     /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. Set by members or the back end. */
     disappear_from?: TimerStart;
-    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by the back end. */
     retention_days?: number;
-    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. Set by the back end. */
     retention_messages?: number;
     /** What the conversation is to the app, such as `match` or `order`. Set by the back end. */
     type?: string;
@@ -1111,7 +1111,7 @@ export type SettingsChange = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
-    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. Set by the back end, only in groups. Scope: `ownership:write`. */
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of the first user who is named. It is set only once. Set by the back end. Scope: `teams:write`. */
     team?: string;
@@ -1133,13 +1133,13 @@ export type SettingsChange = {
     reactions?: AllowedReactions;
     /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
-    /** Declares that the conversation belongs to no team. With `conversations.strict_teams` it needs this or a `team`. Set by the back end. Scope: `teams:write`. */
+    /** Declares that the conversation belongs to no team. With teams, it needs this or a `team`. Set by the back end. Scope: `teams:write`. */
     teamless?: boolean;
-    /** Lets the audience `users` react and write under `conversations.strict_teams`. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`. */
+    /** Lets the audience `users` react and write in a cluster with teams. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`. */
     spans_teams?: boolean;
     /** The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them. Set by the back end, only in groups. Scope: `rooms:write`. */
     room_set?: string;
-    /** Whether users can neither delete nor edit messages, nor set timers or retention. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
+    /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
 };
 

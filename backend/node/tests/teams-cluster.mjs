@@ -100,7 +100,7 @@ async function erase(t, group) {
     const [step, response] = [`${request.method} ${seen[request.method]}`, await forward(request)];
     if (step === "POST 2") {
       await chat.updateUser("late", { name: "Late", team: TEAM });
-      await chat.createGroup("Late", ["late"]);
+      await chat.createGroup("Late", ["late"], { settings: { team: TEAM } });
     }
     return faults[step] ?? response;
   });

@@ -113,7 +113,7 @@ def erase(serve: Serve, group: str) -> None:
                 return Response(400, b"crash")
             case "POST", 2:
                 chat.update_user("late", name="Late", team=TEAM)
-                chat.create_group("Late", ["late"])
+                chat.create_group("Late", ["late"], settings={"team": TEAM})
         return response
 
     eraser = Tertulia(serve(disturb), "tertulia_erase", attempts=1)

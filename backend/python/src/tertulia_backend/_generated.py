@@ -257,7 +257,7 @@ class FileAttachment(_FileAttachment, total=False):
 
 
 class ForwardedFrom(TypedDict):
-    """The original sender and time of a forwarded message, as claimed by the user who forwards it."""
+    """Who has forwarded a message, and the time of the original as they claim it."""
 
     sender_id: str
     created_at_ms: int
@@ -618,9 +618,9 @@ class _ConversationSettings(TypedDict):
     disappear_from: TimerStart
     """What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. Set by members or the back end."""
     retention_days: int
-    """The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by admins or the back end; in a direct conversation, by the back end."""
+    """The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. Set by the back end."""
     retention_messages: int
-    """The server keeps this many of the newest messages. 0: as many as the cluster does. Set by admins or the back end; in a direct conversation, by the back end."""
+    """The server keeps this many of the newest messages. 0: as many as the cluster does. Set by the back end."""
     type: str
     """What the conversation is to the app, such as `match` or `order`. Set by the back end."""
     closed: bool
@@ -657,7 +657,7 @@ class ConversationSettings(_ConversationSettings, total=False):
     encryption_on: bool
     """Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`."""
     app_owned: bool
-    """Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. Set by the back end, only in groups. Scope: `ownership:write`."""
+    """Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`."""
     team: str
     """The team that the conversation belongs to: up to 128 bytes. By default it is that of the first user who is named. It is set only once. Set by the back end. Scope: `teams:write`."""
     audience: RoomAudience
@@ -679,13 +679,13 @@ class ConversationSettings(_ConversationSettings, total=False):
     reaction_list: list[str]
     """Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end."""
     teamless: bool
-    """Declares that the conversation belongs to no team. With `conversations.strict_teams` it needs this or a `team`. Set by the back end. Scope: `teams:write`."""
+    """Declares that the conversation belongs to no team. With teams, it needs this or a `team`. Set by the back end. Scope: `teams:write`."""
     spans_teams: bool
-    """Lets the audience `users` react and write under `conversations.strict_teams`. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`."""
+    """Lets the audience `users` react and write in a cluster with teams. Users of different teams then see each other's names. Set by the back end, only in groups. Scope: `teams:write`."""
     room_set: str
     """The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them. Set by the back end, only in groups. Scope: `rooms:write`."""
     keeps_record: bool
-    """Whether users can neither delete nor edit messages, nor set timers or retention. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`."""
+    """Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`."""
 
 
 class _Device(TypedDict):
@@ -912,7 +912,7 @@ class Event(_Event, total=False):
     mentions_all: bool
     """Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`."""
     forwarded_from: ForwardedFrom
-    """The sender and time of the original. The server does not check them."""
+    """Marks a forward. In an event, `sender_id` is always the event's own sender. The server does not check the time."""
     custom: dict[str, Any]
     """The app's own data, stored and delivered unchanged."""
     app_data: dict[str, Any]
