@@ -98,6 +98,14 @@ fn record(append: &Append, seq: u64) -> EventRecord {
     EventRecord { sender: append.sender, ..event(seq, EventKind::Message, body.clone()) }
 }
 
+/// The file as an event has it, with a receipt that names this event.
+fn as_received(file: &Value, event: &Value) -> Value {
+    let (receipt, conversation) = (file["receipt"].as_str().unwrap(), event["conversation_id"].as_str().unwrap());
+    let mut received = file.clone();
+    received["receipt"] = format!("{receipt}.{conversation}.{}", event["seq"]).into();
+    received
+}
+
 fn remember(node: &FakeNode) {
     let mut memory = node.memory();
     let record = record(memory.appends.last().unwrap(), 1);
@@ -142,7 +150,7 @@ async fn a_file_is_uploaded_attached_and_downloaded_by_a_recipient() {
     assert_eq!(ana.post(&path, json!({ "filename": name })).await.success(), file, "without the ticket, from then on");
 
     let ack = ana.send("t", json!([file])).await.success();
-    assert_eq!(ack["message"]["attachments"], json!([file]));
+    assert_eq!(ack["message"]["attachments"], json!([as_received(&file, &ack["message"])]));
     remember(&node);
     let link = bea.link(1, 0).await.success();
     assert!(link["url"].as_str().unwrap().contains("X-Amz-Expires=300&"), "{link}");
@@ -156,7 +164,8 @@ async fn a_file_is_uploaded_attached_and_downloaded_by_a_recipient() {
     // An edit keeps the file by repeating the attachment from the message.
     let path = format!("/v1/conversations/{GROUP}/messages/{}", ack["message"]["id"].as_str().unwrap());
     let edit = json!({ "temp_id": "e", "content": "a cat", "attachments": ack["message"]["attachments"] });
-    assert_eq!(ana.ask("PUT", &path, Some(edit)).await.success()["message"]["attachments"], json!([file]));
+    let edit = ana.ask("PUT", &path, Some(edit)).await.success()["message"].take();
+    assert_eq!(edit["attachments"], json!([as_received(&file, &edit)]));
     cluster.stop().await;
 }
 

@@ -181,6 +181,13 @@ pub(super) fn message(
     facts.change(|it| (it.silent, it.if_last_message_no) = (silent, if_last_message_no));
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),
+        // It would begin a conversation with nobody, beside the one with the erased user.
+        SendTarget::User(peer) if peer.is_mapped() && peer.is_blinded() => {
+            return Err(ErrorReply::new(
+                ErrorCode::NotFound,
+                "`to` is a pseudonym, which names nobody in a user's command",
+            ));
+        }
         SendTarget::User(peer) => (DirectPair::new(caller.user, peer).conversation_id(), Some(peer)),
     };
     let action = Action::Message { body: encode_message(&valid.body) };

@@ -3,7 +3,7 @@
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::{cluster, read, remember};
+use super::{as_received, cluster, read, remember};
 use crate::{
     bucket::Bucket,
     fake::rest::{GROUP, RestClient},
@@ -27,6 +27,7 @@ async fn forwarding_a_file_requires_its_receipt() {
     bea.post(&path, forward(&file)).await.success();
     remember(&node);
     assert_eq!(read(&bea.link(1, 0).await.success()).await, (StatusCode::OK, b"bytes".to_vec()));
-    assert_eq!(bea.get(&path).await.success()["events"][0]["attachments"][0], file, "it can be forwarded again");
+    let event = bea.get(&path).await.success()["events"][0].take();
+    assert_eq!(event["attachments"][0], as_received(&file, &event), "it can be forwarded again");
     cluster.stop().await;
 }

@@ -88,7 +88,7 @@ async fn app_user_ids_are_resolved_in_pushes_webhooks_and_replies_with_a_cold_ca
     // A stand-in that no store has a text for brings nobody into being.
     let nobody = UserId::from_u128(u128::MAX - 1);
     let refused = ana.try_send(message(nobody, "n", "hello?")).await.expect_err("there is no such user");
-    assert_eq!(refused.code, ErrorCode::BadRequest);
+    assert_eq!(refused.code, ErrorCode::NotFound);
 
     cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();

@@ -15,6 +15,7 @@ use super::old_data::ask;
 use crate::fixtures::talking::Talking;
 
 const PREVIOUS: Release = Release::V0_6_0;
+const OUTDATED: Outdated = Outdated { cluster: LEVEL, process: OLDEST };
 /// People who talk all the time.
 const PAIRS: u32 = 2;
 const NODES: [Member; 3] = [Member::Node(1), Member::Node(2), Member::Node(3)];
@@ -178,7 +179,8 @@ async fn with_rollbacks_while_people_chat() {
     verify(cluster.binary("tertuliactl"));
     talking.end(&cluster, 1).await;
     friends.check(&cluster).await;
-    cluster.assert_no_errors();
+    // A rejected process logs that as an error, unless the test has replaced it first.
+    cluster.assert_no_errors_but(&[&OUTDATED.to_string()]);
 }
 
 /// The level rises after the same quiet period as rebalancing. So if it is still low once the slots are balanced, it is held.
@@ -188,7 +190,7 @@ async fn is_balanced(cluster: &Cluster) {
 }
 
 async fn previous_release_is_rejected(cluster: &Cluster) {
-    let reason = Outdated { cluster: LEVEL, process: OLDEST }.to_string();
+    let reason = OUTDATED.to_string();
     for member in [Member::Router(2), Member::Worker(1), Member::Node(3)] {
         assert!(cluster.terminate(member).await.success(), "{member}");
         cluster.downgrade(member);

@@ -22,7 +22,11 @@ pub const ROWS: &[Row] = &[
     (30.0, APP, |p| {
         let (chat, user) = (room(p)?, p.any(PEOPLE)?);
         let lacks_access = !p.model.is_viewer(chat, user) && p.model.member(chat, user).is_none();
-        lacks_access.then_some(Grant(chat, user, p.any([Term::HalfAnHour, Term::Day])?))
+        lacks_access.then_some(Grant(
+            chat,
+            user,
+            p.any([Term::HalfAnHour, Term::HalfAnHour, Term::HalfAnHour, Term::Day])?,
+        ))
     }),
     (7.0, APP, |p| room(p).and_then(|chat| Some(Revoke(chat, *p.any(p.model.chats[&chat].grants.keys())?)))),
     (12.0, USER, |p| p.group().map(Follow)),

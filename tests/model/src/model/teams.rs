@@ -62,15 +62,15 @@ impl Model {
     }
 
     /// Remembers which team a step comes from, and the outsiders whose ids it stores. `None` if a user names somebody who is erased:
-    /// with teams, a stand-in works only to look up, or to undo something.
+    /// a stand-in works only to look up, or to undo something.
     pub(super) fn note_origin(&mut self, actor: Actor, action: &Action) -> Option<()> {
         self.step_teams.extend(self.team(actor.user).map(|team| (self.now, team)));
         let (mut stored, used) = match action {
-            Action::Send(chat, extras) => (self.named_in(extras), Vec::from_iter(chat.peer_of(actor.user))),
+            Action::Send(chat, extras) => (named_in(extras), Vec::from_iter(chat.peer_of(actor.user))),
             Action::Schedule(chat, extras, _) => {
-                (self.named_in(extras).into_iter().chain(chat.peer_of(actor.user)).collect(), Vec::new())
+                (named_in(extras).into_iter().chain(chat.peer_of(actor.user)).collect(), Vec::new())
             }
-            Action::Edit(_, extras) => (self.named_in(extras), Vec::new()),
+            Action::Edit(_, extras) => (named_in(extras), Vec::new()),
             Action::Ban(_, users) | Action::LockBan(_, users) => (users.clone(), Vec::new()),
             Action::Block(user) | Action::Watch(user) => (vec![*user], Vec::new()),
             Action::Create(users) | Action::CreateWith(users, _) | Action::Add(_, users) | Action::Remove(_, users) => {
@@ -82,16 +82,7 @@ impl Model {
         let names_erased = stored.iter().chain(&used).any(|user| self.accounts[user].is_erased);
         stored.retain(|user| self.are_apart(actor.user, *user));
         self.named_outside.extend(stored);
-        defined(!self.has_teams() || actor.is_backend || !names_erased)
-    }
-
-    fn named_in(&self, extras: &[Extra]) -> Vec<User> {
-        let named = |extra: &Extra| match extra {
-            Extra::Mention(user) => Some(*user),
-            Extra::Forward(no) => self.messages.get(no).map(|it| it.actor.user),
-            _ => None,
-        };
-        extras.iter().filter_map(named).collect()
+        defined(actor.is_backend || !names_erased)
     }
 
     /// All that belongs to the other team than the reader's.
@@ -134,4 +125,8 @@ impl Model {
             .map(Fact::Person)
             .collect()
     }
+}
+
+fn named_in(extras: &[Extra]) -> Vec<User> {
+    extras.iter().filter_map(|extra| if let Extra::Mention(user) = extra { Some(*user) } else { None }).collect()
 }

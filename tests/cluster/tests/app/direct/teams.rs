@@ -294,6 +294,10 @@ async fn a_pseudonym_does_not_resolve_to_its_user_without_teams_either() {
         json!({ "temp_id": "t", "content": "x", "mentions": [cluster.login_in_team("ana", None).user.pseudonym()] });
     let notes = format!("{}/messages", path_of(&ada.ok("POST", "/users/ada/messages", note).await["message"]));
     assert!(!ada.get(&notes).await.to_string().contains("\"ana\""));
+    for id in ["ana", "nobody"] {
+        let pseudonym = cluster.login_in_team(id, None).user.pseudonym();
+        assert_eq!(ada.write(&format!("/users/{pseudonym}"), "hi").await, "not_found", "{id}");
+    }
 }
 
 #[tokio::test]

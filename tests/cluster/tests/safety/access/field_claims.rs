@@ -82,8 +82,10 @@ async fn fields_are_locked_and_moderated_as_the_access_page_says() {
 /// Sends the example as the author, who owns a new group with these settings.
 async fn write(stage: &Stage, row: &FieldRow, example: &str, settings: Value) -> Result<Value, String> {
     let (author, other) = (stage.cluster.login("author").await, stage.new_user().await.user);
-    let group = json!({ "temp_id": new_id(), "name": "Group", "user_ids": [author.user, other], "settings": settings });
-    let id = text(&stage.app("POST conversations", group).await["message"]["conversation_id"]);
+    let group = json!({ "temp_id": new_id(), "name": "Group", "user_ids": [other], "settings": settings });
+    let id = text(
+        &stage.app(&format!("POST conversations?as_user={}", author.user), group).await["message"]["conversation_id"],
+    );
     let send = format!("POST conversations/{id}/messages?as_user={other}");
     let message = stage.app(&send, json!({ "temp_id": new_id(), "content": "hi" })).await["message"].take();
     let mut fixtures = Fixtures::about(stage, message, author.clone());

@@ -63,6 +63,7 @@ impl Scene {
             creation["settings"] =
                 json!({ "history": "all", "audience": "granted", "audience_may": "write", "visitors": true });
         }
+        creation["settings"]["app_owned"] = false.into();
         stage.app("POST conversations", creation).await;
         let mut audience = Vec::new();
         for &caller in callers {

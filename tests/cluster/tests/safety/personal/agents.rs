@@ -26,7 +26,9 @@ async fn as_app(cluster: &Cluster, method: &str, path: &str, body: Value) -> Val
         .await
 }
 
-async fn group(cluster: &Cluster, name: &str, users: &[&str], settings: Value) -> Value {
+/// The first user owns it.
+async fn group(cluster: &Cluster, name: &str, users: &[&str], mut settings: Value) -> Value {
+    settings["app_owned"] = false.into();
     let group = json!({ "temp_id": name, "name": name, "user_ids": users, "settings": settings });
     as_app(cluster, "POST", "/v1/conversations", group).await["message"].take()
 }

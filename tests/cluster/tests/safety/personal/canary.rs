@@ -80,7 +80,6 @@ async fn leave_traces(cluster: &Cluster, ana: &Person<'_>, bea: &Person<'_>) -> 
     let held = json!({ "temp_id": "held", "content": said("lottery") });
     assert_eq!(ask(cluster, &ana.login.token, "POST", &in_group, Some(held)).await.1["moderation"]["kind"], "held");
     let foreign = bea.append("POST", "/v1/conversations", json!({ "name": "alone", "user_ids": ["carla"] })).await;
-    bea.append("POST", &format!("{}/bans", conversation(&foreign)), json!({ "user_ids": [ana.id] })).await;
     let by_app = format!("{}/messages?as_user={}", conversation(&foreign).replace("/v1", "/v1/app"), ana.id);
     // More than one call returns.
     for number in 0..70 {
@@ -93,6 +92,7 @@ async fn leave_traces(cluster: &Cluster, ana: &Person<'_>, bea: &Person<'_>) -> 
         )
         .await;
     }
+    bea.append("POST", &format!("{}/bans", conversation(&foreign)), json!({ "user_ids": [ana.id] })).await;
 
     for (reporter, event, comment) in [(ana, &theirs, said("comment")), (bea, &direct, "rude".to_owned())] {
         let (conversation_id, message_id) = (&event["conversation_id"], &event["id"]);
