@@ -20,16 +20,17 @@ CREATE OR REPLACE FUNCTION files_named(p_body bytea) RETURNS SETOF text LANGUAGE
         '\\241k\\331.{1,4}(attachments/[0-9A-Z]{26}/[0-9A-Z]{26}/[A-Za-z0-9_-][A-Za-z0-9_.-]{0,95})\\241n', 'g') AS found
 $$;
 
--- These messages and their edits are about to lose their content. A file of theirs goes unless another message names it.
+-- These messages and their edits are about to lose their content. A file of theirs goes unless another message names it. Only the newest
+-- edits are read: each edit has released the files of the version before it.
 CREATE OR REPLACE FUNCTION release_files(p_slot integer, p_conversation uuid, p_messages bigint[], p_now bigint) RETURNS void
-LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 BEGIN
     INSERT INTO expiry (slot, conversation_id, kind, seq, file, due_at_ms)
         SELECT DISTINCT p_slot, p_conversation, @released_file, e.seq, file, p_now FROM (
             SELECT m.seq, m.body FROM event m WHERE m.slot = p_slot AND m.conversation_id = p_conversation AND m.seq = ANY (p_messages)
-            UNION ALL SELECT x.target_seq, x.body FROM event x
-                WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (p_messages)
-                  AND target_role(x.kind, x.body) = 2
+            UNION ALL SELECT message, change.body FROM unnest(p_messages) AS message, LATERAL (
+                SELECT x.body FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = message
+                    AND target_role(x.kind, x.body) = 2 ORDER BY x.seq + 0 DESC LIMIT changes_at_once()) change
         ) e, files_named(e.body) AS file
         ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = greatest(excluded.due_at_ms, expiry.due_at_ms + 1);
 END $$;

@@ -135,6 +135,12 @@ BEGIN
     RETURN NEXT;
 END $$;
 
+-- The start of the keys of a user's files. It has the id as a ULID.
+CREATE OR REPLACE FUNCTION files_prefix(p_user uuid) RETURNS text LANGUAGE sql IMMUTABLE AS $$
+    SELECT 'attachments/' || string_agg(substr('0123456789ABCDEFGHJKMNPQRSTVWXYZ', substring(bits FROM 5 * i + 1 FOR 5)::bit(5)::integer + 1, 1), '' ORDER BY i) || '/'
+    FROM (SELECT B'00' || ('x' || replace(p_user::text, '-', ''))::bit(128) AS bits) id, generate_series(0, 25) AS i
+$$;
+
 -- Erases what others have of a user in a slot. A message for a device is emptied, because its queue must have no hole.
 CREATE OR REPLACE FUNCTION erase_rows_of_others(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid
@@ -146,6 +152,9 @@ BEGIN
     GET DIAGNOSTICS removed = ROW_COUNT;
     RETURN NEXT;
     RETURN QUERY SELECT 'report'::text, erase_from_reports(p_slot, p_user);
+    -- A key has the file's name. The erasure itself deletes these files.
+    DELETE FROM expiry y WHERE y.slot = p_slot AND y.kind = @released_file AND y.due_at_ms IS NOT NULL
+        AND starts_with(y.file, (SELECT files_prefix(p_user)));
 END $$;
 
 -- Removes what a slot's reports have copied from these conversations. A held message is its sender's, and waits for its moderator.

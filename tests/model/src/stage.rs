@@ -87,6 +87,7 @@ impl Stage {
             .with_bucket()
             .set("attachments.content_types", "application/json")
             .set("conversations.users_open_direct", strangers != Strangers::Everybody)
+            .set("conversations.users_create_groups", true)
             .set("search.people", true)
             .set("cache.profiles", true)
             .set("retention.group.messages", GROUPS_KEEP_MESSAGES)

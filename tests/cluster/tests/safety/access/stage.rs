@@ -179,7 +179,10 @@ impl Stage {
     }
 
     /// The same as the app's back end, with a path below `/v1/app/`.
-    pub async fn app(&self, request: &str, body: Value) -> Value {
+    pub async fn app(&self, request: &str, mut body: Value) -> Value {
+        if let Some(team) = self.team.filter(|_| request == "POST conversations") {
+            body["settings"]["team"] = team.into();
+        }
         self.granted(UNLIMITED, &request.replacen(' ', " /v1/app/", 1), body).await
     }
 
