@@ -153,7 +153,7 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
       const { ana, bruno, page, see } = await begin(context, screen, options);
       // His first request counts as being online for some seconds.
       await bruno.call("PATCH", "/v1/profile", { shares_presence: false });
-      const settings = { history: "all", slow_mode_s: 3_600 };
+      const settings = { history: "all", slow_mode_s: 3_600, app_owned: false };
       const group = pathOf(await post("/conversations", { name: "Book club", user_ids: [bruno.id], settings }));
       const early = await post(`${group}/messages`, { content: "We begin with chapter one." }, bruno);
       await post(`${group}/messages/${early.id}/reactions`, { emoji: "👍", change: "add" }, bruno);

@@ -91,6 +91,7 @@ test("the examples connect a call, stream a message and share a position", { tim
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
   const backEnd = Object.assign(new User(), { account: { token: process.env.TERTULIA_API_KEY } });
   await backEnd.call("PUT", `/v1/app/direct/${ana.id}/${bruno.id}`, {});
+  await backEnd.call("PATCH", `/v1/app/users/${ana.id}`, { bot: true });
   await ana.write(bruno, "Calling");
   const [hers, his] = [await device(browser, ana, bruno), await device(browser, bruno, ana)];
   const tablet = await device(browser, bruno, ana);

@@ -63,12 +63,13 @@ export class DevAccounts {
   /**
    * Takes a name as people write it. A new user is displayed by that name.
    * @param {string} name
+   * @param {{ bot?: boolean }} [options]
    * @returns {Promise<Account>}
    */
-  async signIn(name) {
+  async signIn(name, { bot } = {}) {
     const login = loginOf(name);
     if (!login) throw new Error("A name needs at least one letter or digit.");
-    const { token, user } = await request("POST", "/v1/dev/login", { name: login, team: this.team });
+    const { token, user } = await request("POST", "/v1/dev/login", { name: login, team: this.team, bot });
     if (name.trim() !== login) await nameNewUser(token, login, name.trim());
     return { token, user, login, team: this.team };
   }

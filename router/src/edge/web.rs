@@ -10,9 +10,11 @@ use axum::{
     routing::{any, get, post},
 };
 use serde::{Deserialize, Serialize};
+use tertulia_cluster_client::{Key, Unanswered};
 use tertulia_runtime::{audit::Auditor, clock::unix_ms, health::HealthState, telemetry::Metrics};
 use tertulia_shard_map::{DevName, UserId};
-use tertulia_wire::limits::CLIENT_FRAME_BYTES;
+use tertulia_wire::{Open, client::ProfileFieldsChange, cluster::SetProfile, limits::CLIENT_FRAME_BYTES};
+use tokio::time::Instant;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
@@ -122,6 +124,8 @@ fn warnings(health: &tertulia_cluster_client::Health) -> Vec<String> {
 struct Login {
     name: String,
     team: Option<String>,
+    #[serde(default)]
+    bot: bool,
 }
 
 #[derive(Serialize)]
@@ -156,6 +160,9 @@ async fn login(State(web): State<Web>, body: Result<Json<Login>, JsonRejection>)
         Ok(name) => name,
         Err(error) => return problem(StatusCode::BAD_REQUEST, error),
     };
+    if login.bot && make_bot(&web, name.user_id()).await.is_err() {
+        return problem(StatusCode::SERVICE_UNAVAILABLE, "cannot give the account `bot`; try again");
+    }
     match signer.sign_in_team(&name, login.team, unix_ms()) {
         Ok(signed) => {
             let user = DevUser { user_id: name.user_id(), name: name.as_str().to_owned() };
@@ -167,6 +174,13 @@ async fn login(State(web): State<Web>, body: Result<Json<Login>, JsonRejection>)
             problem(StatusCode::INTERNAL_SERVER_ERROR, "cannot sign a token")
         }
     }
+}
+
+async fn make_bot(web: &Web, user: UserId) -> Result<(), Unanswered> {
+    let fields = Open::new(ProfileFieldsChange { bot: Some(true), ..ProfileFieldsChange::default() });
+    let change =
+        SetProfile { user, origin: None, name: None, avatar_url: None, shares_presence: None, disabled: None, fields };
+    web.sessions.routes.ask(Key::User(user), change, Instant::now() + rest::HOLD_MAX, None).await.map(drop)
 }
 
 async fn user(Path(name): Path<String>) -> Response {

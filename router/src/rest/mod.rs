@@ -48,6 +48,7 @@ use tertulia_runtime::audit::Auditor;
 use tertulia_wire::{Trace, client::ErrorCode};
 use tokio::time::Instant;
 
+pub use cluster::HOLD_MAX;
 pub use frequent::is_permitted_live;
 pub use limits::refusal;
 pub use problem::Problem;
@@ -55,7 +56,7 @@ pub use problem::Problem;
 use self::{
     admission::{Admission, PermitCell, RequestKind},
     audit::{Audit, PendingAudit},
-    cluster::{ClusterAccess, HOLD_MAX},
+    cluster::ClusterAccess,
     json::Json,
     sign_in::SignIns,
 };

@@ -202,6 +202,8 @@ export const scenes = {
     mei.client.typing.tell(chat, true);
     await phone.shows("typing…");
     await phone.see("typing");
+    await mei.call("POST", "/v1/dev/login", { name: mei.account.login, bot: true });
+    await until(() => mei.client.user.bot);
     const words = new PassThrough({ objectMode: true });
     const written = mei.client.streams.write(chat, words);
     words.write("Almost. The nights are **cold** up there, so");

@@ -39,15 +39,15 @@ export async function samplePeople(accounts, user, end) {
 
 /**
  * @param {DevAccounts} accounts
- * @param {{ login: string, name: string, face: string }} person
+ * @param {{ login: string, name: string, face: string, streams?: boolean }} person
  * @param {number} index
  * @param {string} userId whom they answer
  * @param {AbortSignal} end
  * @returns {Promise<Person>}
  */
-async function start(accounts, { login, name, face }, index, userId, end) {
-  // An account has one team, so each team has its own sample people.
-  const account = await accounts.signIn(accounts.team ? `${login}-${accounts.team}` : login);
+async function start(accounts, { login, name, face, streams }, index, userId, end) {
+  // An account has one team, so each team has its own sample people. Only a bot's stream is shown.
+  const account = await accounts.signIn(accounts.team ? `${login}-${accounts.team}` : login, { bot: streams });
   const token = accounts.tokensOf(account);
   const client = await Client.open({
     url: location.origin,
