@@ -429,7 +429,8 @@ def test_the_bots_guide_example_delivers_a_signal_to_the_customer() -> None:
     def signal_and_poll() -> list[Any]:
         run_example("bots.md", "chat.signal", conversation_id=order, customer_id="customer")
         polled.update(ask("GET", f"{session}&ack={polled['ack']}", token).json())
-        return [frame["data"] for frame in polled["frames"] if frame["type"] == "signal"]
+        envelopes = [it for frame in polled["frames"] for it in (frame if isinstance(frame, list) else [frame])]
+        return [it["data"] for it in envelopes if it["type"] == "signal"]
 
     heard = eventually(signal_and_poll)[0]
     assert (heard["sender_id"], heard["name"], heard["data"]) == (APP, "order.status", {"minutes_left": 4})
