@@ -77,8 +77,8 @@ relay_listens() { [[ $(ss -Hltnp src "$1:$2") == *"pid=$(pid_of "lan-$2"),"* ]];
 use_app_settings() {
     local lan origins=http://localhost:$EXPO_PORT,http://127.0.0.1:$EXPO_PORT
     lan=$(lan_address)
-    # Skip this if the configuration has its own dev_origins, or is from a release without that key.
-    if [[ -n ${TERTULIA__AUTH__DEV_SIGNING_KEY_FILE:-} ]] && grep -qx 'dev_origins = \[\]' "$CONFIG"; then
+    # Skip this if the configuration has its own dev_origins.
+    if [[ -n ${TERTULIA__AUTH__DEV_SIGNING_KEY_FILE:-} ]] && ! grep -Eq '^[^#]*dev_origins *= *\[($|[^]])' "$CONFIG"; then
         export TERTULIA__ROUTER__DEV_ORIGINS=${TERTULIA__ROUTER__DEV_ORIGINS-$origins${lan:+,http://$lan:$EXPO_PORT}}
     fi
     if [[ -n $lan && -n ${TERTULIA__ATTACHMENTS__ENDPOINT:-} ]] && has_own_bucket; then
