@@ -7,7 +7,7 @@ mod webhooks;
 
 use std::path::Path;
 
-use tertulia_shard_map::{NodeId, RouterId, SlotCount, StoreId, Weight};
+use tertulia_shard_map::{NodeId, StoreId};
 
 use super::*;
 
@@ -33,7 +33,11 @@ fn read(text: &str, variables: &[(&str, &str)], sets: &[&str]) -> Result<Config,
 
 #[test]
 fn fuzz_configuration() {
-    let bare = |text: &str| text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n");
+    // Drops the descriptions, and sets the defaults.
+    let bare = |text: &str| {
+        let lines = text.lines().filter(|line| !line.starts_with("# ") || line.starts_with("#  "));
+        lines.map(|line| line.trim_start_matches('#')).collect::<Vec<_>>().join("\n")
+    };
     tertulia_test_fuzz::run("configuration", [SMALLEST, REPOSITORY_FILE, JOINING].map(bare), |bytes| {
         // Drop the keys that name a file, so that fuzzing reads no files.
         let text: String = String::from_utf8_lossy(bytes)
@@ -78,37 +82,12 @@ fn users_create_groups_only_if_they_open_direct_conversations_or_it_is_set() {
 }
 
 #[test]
-fn the_file_in_the_repository_shows_every_default() {
-    let shown = read(REPOSITORY_FILE, &[], &[]).unwrap();
-    let smallest = read(SMALLEST, &[], &[]).unwrap();
-    assert_eq!(shown.cluster, smallest.cluster);
-    assert_eq!(shown.tls, smallest.tls);
-    assert_eq!(shown.auth, smallest.auth);
-    assert_eq!(shown.desk, smallest.desk);
-    assert_eq!(shown.join, smallest.join);
-    assert_eq!(shown.reports, smallest.reports);
-    assert_eq!(shown.conversations, smallest.conversations);
-    assert_eq!(smallest.auth.dev_signing_key_file, None);
-    assert_eq!(shown.node, smallest.node);
-    assert_eq!(shown.router, smallest.router);
-    assert_eq!(shown.limits, smallest.limits);
-    assert_eq!(shown.attachments, smallest.attachments);
-    assert_eq!(shown.worker, smallest.worker);
-    assert_eq!(shown.queue, smallest.queue);
-    assert_eq!(shown.push, smallest.push);
-    assert_eq!(shown.webhooks, smallest.webhooks);
-    assert_eq!(shown.moderation, smallest.moderation);
-    assert_eq!(shown.cache, smallest.cache);
-    assert_eq!(shown.search, smallest.search);
-    assert_eq!(shown.retention, smallest.retention);
-    assert_eq!(shown.log, smallest.log);
-    assert_eq!(shown.metrics, smallest.metrics);
-    assert_eq!(shown.traces, smallest.traces);
-    assert!(shown.stores.values().all(|store| store.weight == Weight::ONE));
-    assert_eq!(smallest.stores[&StoreId::new(1)].weight, Weight::ONE);
-    assert_eq!(shown.nodes.keys().copied().collect::<Vec<_>>(), [1, 2, 3].map(NodeId::new));
-    assert_eq!(shown.routers.keys().copied().collect::<Vec<_>>(), [1, 2].map(RouterId::new));
-    assert_eq!(shown.cluster.slots, SlotCount::DEFAULT);
+fn a_copy_of_the_repositorys_file_pins_no_default() {
+    let addresses = ["name", "dsn", "url", "home_store", "cluster_address", "admin_address", "client_address"];
+    for line in REPOSITORY_FILE.lines().filter(|line| !line.is_empty() && !line.starts_with(['#', '['])) {
+        assert!(addresses.iter().any(|key| line.starts_with(&format!("{key} = "))), "write it as `#{line}`");
+    }
+    assert_eq!(read(REPOSITORY_FILE, &[], &[]).unwrap().auth.dev_signing_key_file, None);
 }
 
 #[test]

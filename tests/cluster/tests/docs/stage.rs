@@ -82,7 +82,7 @@ impl Stage {
         self.ports.learn(&shipped);
         let mut lines: Vec<String> = self.ports.replace(&shipped).lines().map(str::to_owned).collect();
         for (key, value) in SETTINGS {
-            let line = lines.iter_mut().find(|line| line.starts_with(&format!("{key} = ")));
+            let line = lines.iter_mut().find(|line| line.starts_with(&format!("#{key} = ")));
             *line.unwrap_or_else(|| panic!("cluster.toml has no {key}")) = format!("{key} = {value}");
         }
         fs::write(path, lines.join("\n") + "\n").unwrap();

@@ -37,6 +37,18 @@ fn the_configuration_reference_has_exactly_the_keys_of_the_code() {
 }
 
 #[test]
+fn each_default_that_the_repositorys_file_shows_is_the_built_in_one() {
+    let (built_in, sections) = (read(REPOSITORY_FILE, &[], &[]).unwrap(), page::parse(REPOSITORY_FILE, SECRETS));
+    assert!(page::defaults(&sections).count() > 100);
+    for (section, line) in page::defaults(&sections) {
+        let header = format!("\n[{section}]\n");
+        assert!(REPOSITORY_FILE.contains(&header), "{line}: [{section}] is commented out");
+        let set = read(&REPOSITORY_FILE.replace(&header, &format!("{header}{line}\n")), &[], &[]).unwrap();
+        assert!(set == built_in, "[{section}] {line} is not the default");
+    }
+}
+
+#[test]
 fn the_configuration_reference_is_current() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/configuration.md");
     let page = page::render(&page::parse(REPOSITORY_FILE, SECRETS));

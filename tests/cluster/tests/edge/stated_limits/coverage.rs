@@ -83,9 +83,11 @@ fn stated() -> BTreeSet<String> {
     let source = read("crates/wire/src/limits.rs");
     let names =
         source.lines().filter_map(|line| Some(line.trim().trim_start_matches("pub const ").split_once(": ")?.0));
-    let config: toml::Table = read("cluster.toml").parse().unwrap();
-    let keys = config["limits"].as_table().unwrap().iter().filter(|(_, value)| value.is_integer());
-    names.filter(is_constant).map(str::to_owned).chain(keys.map(|(key, _)| key.clone())).collect()
+    let config = read("cluster.toml");
+    let limits = config.lines().skip_while(|line| *line != "[limits]").take_while(|line| !line.is_empty());
+    let defaults = limits.filter_map(|line| line.strip_prefix('#')?.split_once(" = "));
+    let keys = defaults.filter(|(_, value)| value.parse::<u64>().is_ok()).map(|(key, _)| key.trim_start());
+    names.filter(is_constant).chain(keys).map(str::to_owned).collect()
 }
 
 pub fn assert_tried(stage: &Stage) {

@@ -1,7 +1,7 @@
 //! Turns `cluster.toml` into Markdown. It reads lines, because a TOML parser skips keys that are commented out.
 //!
-//! The comment above a section or key describes it. A key's value is its default, unless the key is commented out or
-//! its description starts with `Required.`; then the value is an example. A description may end with `Default: ….`
+//! The comment above a section or key describes it. `#key = value` shows a default. The value of any other key is an
+//! example, and its description may start with `Required.` or end with `Default: ….`
 
 use std::mem;
 
@@ -42,7 +42,7 @@ pub struct Key<'a> {
     /// If the key is a secret: its name without `_file`.
     pub secret: Option<&'a str>,
     value: String,
-    is_commented_out: bool,
+    is_default: bool,
     description: String,
 }
 
@@ -51,20 +51,21 @@ pub fn parse<'a>(file: &'a str, secrets: &[&str]) -> Vec<Section<'a>> {
     let is_name = |text: &str| text.chars().all(|it| it.is_ascii_alphanumeric() || "_.".contains(it));
     let (mut sections, mut comment, mut lines) = (Vec::<Section>::new(), Vec::<&str>::new(), file.lines());
     while let Some(line) = lines.next() {
-        let text = line.trim_start_matches("# ");
+        let text = line.trim_start_matches(['#', ' ']);
         if let Some(name) = text.strip_circumfix('[', ']').filter(|it| is_name(it)) {
             sections.push(Section { name, description: mem::take(&mut comment).join(" "), keys: Vec::new() });
         } else if let Some((name, value)) = text.split_once(" = ").filter(|(name, _)| is_name(name)) {
             let mut value = value.to_owned();
             if value == "[" {
-                let items: Vec<&str> = lines.by_ref().take_while(|it| *it != "]").map(str::trim).collect();
+                let items = lines.by_ref().map(|it| it.trim_start_matches(['#', ' ']));
+                let items: Vec<&str> = items.take_while(|it| *it != "]").collect();
                 value = format!("[{}]", items.join(" ").trim_end_matches(','));
             }
             let section = sections.last_mut().expect("every key is in a section");
             let stem = name.trim_end_matches("_file");
             let secret = secrets.iter().any(|it| matches(it, &format!("{}.{stem}", section.name))).then_some(stem);
             let description = mem::take(&mut comment).join(" ");
-            section.keys.push(Key { name, secret, value, is_commented_out: text != line, description });
+            section.keys.push(Key { name, secret, value, is_default: line.strip_prefix('#') == Some(text), description });
         } else if line.is_empty() {
             comment.clear();
         } else {
@@ -74,6 +75,14 @@ pub fn parse<'a>(file: &'a str, secrets: &[&str]) -> Vec<Section<'a>> {
     // `[nodes.1]` describes all nodes, and likewise for the other sections with ids.
     sections.retain(|it| !it.name.split('.').any(|part| part.parse::<u32>().is_ok_and(|id| id > 1)));
     sections
+}
+
+/// Each default that the file shows, as a section's name and a line of TOML.
+pub fn defaults<'a>(sections: &'a [Section<'_>]) -> impl Iterator<Item = (&'a str, String)> {
+    sections.iter().flat_map(|section| {
+        let keys = section.keys.iter().filter(|key| key.is_default);
+        keys.map(|key| (section.name, format!("{} = {}", key.name, key.value)))
+    })
 }
 
 fn matches(pattern: &str, key: &str) -> bool {
@@ -92,7 +101,7 @@ pub fn render(sections: &[Section<'_>]) -> String {
     page
 }
 
-fn row(Key { name, secret, value, is_commented_out, description }: &Key<'_>) -> String {
+fn row(Key { name, secret, value, is_default, description }: &Key<'_>) -> String {
     assert!(!description.is_empty(), "{name} has no comment in cluster.toml");
     let example = format!("Example: `{name} = {value}`");
     let (default, meaning) = if let Some(meaning) = description.strip_prefix("Required. ") {
@@ -100,7 +109,7 @@ fn row(Key { name, secret, value, is_commented_out, description }: &Key<'_>) -> 
     } else if let Some((meaning, default)) = description.split_once(" Default: ") {
         let meaning = if default.contains(value) { meaning.to_owned() } else { format!("{meaning} {example}") };
         (default.trim_end_matches('.').to_owned(), meaning)
-    } else if *is_commented_out {
+    } else if !is_default {
         ("none".to_owned(), format!("{description} {example}"))
     } else if value.len() > DEFAULT_COLUMN_BYTES {
         ("as listed".to_owned(), format!("{description} Default: `{value}`"))
