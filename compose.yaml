@@ -83,6 +83,7 @@ configs:
       join = { seeds = ["server:7101"], listen = "0.0.0.0" }
       redis.url = "redis://redis:6379/0"
       router.drain_ms = 1000
+      conversations.encryption = "allowed"
 
       [auth]
       public_key_file = "/var/lib/tertulia/pki/jwt.pub.pem"

@@ -223,6 +223,7 @@ start() {
         grafana) start_grafana ;;
         *)
             tune_for_this_machine
+            open_for_development
             (
                 use_own_bucket
                 use_app_settings
@@ -240,19 +241,29 @@ tune_for_this_machine() {
     : "${TERTULIA__WORKER__WORKER_THREADS=$(worker_threads)}"
     # All clients are local, and scripts/bench opens sessions as fast as it can. Do not throttle that as a reconnect storm.
     : "${TERTULIA__ROUTER__HANDSHAKES_PER_SECOND=10000}"
-    # Its simulated users also send faster than the rate limits allow.
-    : "${TERTULIA__LIMITS__ENABLED=false}"
-    export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND TERTULIA__LIMITS__ENABLED
+    export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND
     # A proxy could reach neither the bucket nor a local webhook receiver.
     local own
     own=localhost,127.0.0.0/8,::1,$(lan_address)
     [[ ${NO_PROXY:-} == *"$own" ]] || export NO_PROXY=${NO_PROXY:-${no_proxy:-}},$own
-    # The chat page suggests people by name. A release whose configuration has no [search] section would reject the key.
-    if grep -q '^\[search\]' "$CONFIG"; then export TERTULIA__SEARCH__PEOPLE=${TERTULIA__SEARCH__PEOPLE-true}; fi
+}
+
+# Exports the keys that a development cluster opens, except those that a variable or the configuration sets.
+open_for_development() {
+    local key value variable
+    while read -r key _ value; do
+        variable=TERTULIA__${key//./__} && variable=${variable^^}
+        [[ -v $variable ]] || is_configured "$key" || export "$variable=${value//\"/}"
+    done < <(grep '^[a-z]' "$ROOT/server/src/dev/opened.toml")
     # If the chat has the development sign-in, the moderation desk gets it too, unless the cluster is open to the LAN.
     if [[ -n ${TERTULIA__AUTH__DEV_SIGNING_KEY_FILE:-} && -z $(lan_address) ]] && grep -q '^\[desk\]' "$CONFIG"; then
         export TERTULIA__DESK__DEV_SIGN_IN=${TERTULIA__DESK__DEV_SIGN_IN-true}
     fi
+}
+
+# is_configured SECTION.KEY: whether the configuration has a line for this key.
+is_configured() {
+    awk -F '[][ =]+' -v wanted="$1" '/^\[/ { section = $2 "." } section $1 == wanted { found = 1 } END { exit !found }' "$CONFIG"
 }
 
 # Prints the number of threads per process. The default, one per core, suits a dedicated machine. Here nodes and routers share the

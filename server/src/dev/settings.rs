@@ -17,6 +17,7 @@ use super::{
 };
 use crate::own_config::{ID, create_certificates, first_override, quoted};
 
+const OPENED: &str = include_str!("opened.toml");
 /// Expo's development server.
 const EXPO_PORT: u16 = 8081;
 /// The URL used without a Redis. Nothing listens on this port.
@@ -97,10 +98,8 @@ node = {{ worker_threads = 1, presence_in_redis = {has_redis} }}
 router = {{ worker_threads = 1, drain_ms = 200, dev_origins = {origins:?} }}
 worker = {{ worker_threads = 1, drain_ms = 1000 }}
 cache.enabled = {has_redis}
-limits.enabled = false
-search.people = true
 log = {{ level = "warn,tertulia_router::process=error,tertulia_worker::process=error", format = "text" }}
-"#
+{OPENED}"#
         );
         if has_redis {
             let _ = writeln!(text, "workers.{ID}.admin_address = \"127.0.0.1:{worker_port}\"");
