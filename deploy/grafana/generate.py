@@ -488,8 +488,7 @@ def strangers_to_the_cluster():
     """Yields a problem if the targets in prometheus.yml differ from the processes in cluster.toml."""
     cluster = tomllib.loads((REPOSITORY / "cluster.toml").read_text())
     scraped = re.findall(r'targets: \["(.+)"\]\s+labels: \{process: (.+)\}', (PROMETHEUS / "prometheus.yml").read_text())
-    kinds = {"node": "admin_address", "router": "client_address", "worker": "admin_address"}
-    wanted = [(it[address], f"{kind}-{id}") for kind, address in kinds.items() for id, it in cluster[f"{kind}s"].items()]
+    wanted = [(it["admin_address"], f"{kind}-{id}") for kind in ("node", "router", "worker") for id, it in cluster[f"{kind}s"].items()]
     if sorted(scraped) != sorted(wanted):
         yield "prometheus.yml: cluster.toml has other processes, or other addresses"
 

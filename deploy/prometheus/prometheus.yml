@@ -32,13 +32,13 @@ scrape_configs:
       - targets: ["127.0.0.1:7203"]
         labels: {process: node-3}
 
-  # Targets are each router's `admin_address`, or its `client_address` if it has none. Scrape the routers directly, not through a load balancer.
+  # Targets are each process's `admin_address`. A router without one serves no metrics.
   - job_name: tertulia-router
     relabel_configs: *process_by_address
     static_configs:
-      - targets: ["127.0.0.1:8001"]
+      - targets: ["127.0.0.1:7501"]
         labels: {process: router-1}
-      - targets: ["127.0.0.1:8002"]
+      - targets: ["127.0.0.1:7502"]
         labels: {process: router-2}
 
   # Targets are each process's `admin_address`.

@@ -232,16 +232,12 @@ pub async fn start(
     let lifetime = Lifetime { tasks: tasks.clone(), draining, drain, closed };
     let hops = Hops::new(id, config, (endpoint.clone(), routes), admission.clone(), lifetime.clone());
     let polling = Polling::new(id, sessions.clone(), hops.clone(), lifetime);
-    let mut app = edge::app(web).merge(polling.routes()).merge(health.clone());
-    match &setup.admin_address {
-        Some(admin) => {
-            let listener =
-                TcpListener::bind(admin.as_str()).await.with_context(|| format!("cannot listen on {admin}"))?;
-            // Health checks are answered while sessions drain.
-            let port = tertulia_http::serve(listener, health.merge(scraping), CancellationToken::new());
-            spawn(supervisor, "admin port", port);
-        }
-        None => app = app.merge(scraping),
+    let app = edge::app(web).merge(polling.routes()).merge(health.clone());
+    if let Some(admin) = &setup.admin_address {
+        let listener = TcpListener::bind(admin.as_str()).await.with_context(|| format!("cannot listen on {admin}"))?;
+        // Health checks are answered while sessions drain.
+        let port = tertulia_http::serve(listener, health.merge(scraping), CancellationToken::new());
+        spawn(supervisor, "admin port", port);
     }
     let cors = Cors::new(&tuning.allowed_origins, &tuning.dev_origins);
     let port =

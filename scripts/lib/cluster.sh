@@ -93,15 +93,16 @@ stop_process() {
 # Reads the processes and their addresses from the configuration, which tertuliactl parses.
 read_endpoints() {
     NODES=() ROUTERS=() WORKERS=() DATABASES=() CONFIGURED_BUCKET=''
-    declare -gA ADDRESS
+    declare -gA ADDRESS ADMIN_ADDRESS
     local endpoints kind id rest
     # tertuliactl prints configuration errors itself.
     endpoints=$(ctl endpoints) || exit 1
     while read -r kind id rest; do
         case $kind in
-            node) NODES+=("$id") ADDRESS[node-$id]=$rest ;;
+            node) NODES+=("$id") ADDRESS[node-$id]=$rest ADMIN_ADDRESS[node-$id]=$rest ;;
             router) ROUTERS+=("$id") ADDRESS[router-$id]=$rest ;;
-            worker) WORKERS+=("$id") ADDRESS[worker-$id]=$rest ;;
+            router-admin) ADMIN_ADDRESS[router-$id]=$rest ;;
+            worker) WORKERS+=("$id") ADDRESS[worker-$id]=$rest ADMIN_ADDRESS[worker-$id]=$rest ;;
             store)
                 read -r PG_HOST PG_PORT PG_USER database <<<"$rest" && DATABASES+=("$database")
                 if has_standby; then add_standby_to_store "$id"; fi
@@ -488,8 +489,8 @@ configure_prometheus() {
         for kind in node router worker; do
             printf '  - job_name: tertulia-%s\n    static_configs:\n' "$kind"
             for name in $(role_names); do
-                [[ $name == "$kind"-* ]] || continue
-                printf '      - {targets: ["%s"], labels: {process: %s}}\n' "${ADDRESS[$name]}" "$name"
+                [[ $name == "$kind"-* && -n ${ADMIN_ADDRESS[$name]:-} ]] || continue
+                printf '      - {targets: ["%s"], labels: {process: %s}}\n' "${ADMIN_ADDRESS[$name]}" "$name"
             done
         done
     } >"$folder/prometheus.yml"

@@ -49,6 +49,15 @@ pub fn any_port() -> io::Result<u16> {
     Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
 }
 
+/// Several ports that are free on loopback.
+pub fn distinct_ports<const N: usize>() -> io::Result<[u16; N]> {
+    let (mut ports, mut listeners) = ([0; N], Vec::new());
+    for port in &mut ports {
+        *port = listeners.push_mut(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?).local_addr()?.port();
+    }
+    Ok(ports)
+}
+
 pub fn any_udp_port() -> io::Result<u16> {
     Ok(UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
 }

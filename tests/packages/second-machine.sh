@@ -48,7 +48,7 @@ tertuliactl verify
 
 step "Prometheus names the processes that have joined"
 cp "$CHECKOUT"/deploy/prometheus/{rules,alerts}.yml .
-sed -E '/labels: \{process/d; s/127.0.0.1:720(.)/10.0.0.\1:7201/; s/127.0.0.1:800(.)/10.0.0.\1:7401/; s/127.0.0.1:7301/10.0.0.2:7301/' \
+sed -E '/labels: \{process/d; s/127.0.0.1:720(.)/10.0.0.\1:7201/; s/127.0.0.1:750(.)/10.0.0.\1:7401/; s/127.0.0.1:7301/10.0.0.2:7301/' \
     "$CHECKOUT/deploy/prometheus/prometheus.yml" >prometheus.yml
 prometheus --config.file=prometheus.yml --storage.tsdb.path=metrics --web.listen-address=127.0.0.1:9090 >/var/log/tertulia/prometheus.log 2>&1 &
 all_are_up() {

@@ -66,7 +66,7 @@ impl Setup {
             admin_address: admin.cloned(),
             report: ProcessReport {
                 address: advertised(public.or(address)),
-                metrics_address: advertised(admin.or(address)),
+                metrics_address: advertised(admin),
                 ..ProcessReport::default()
             },
             nodes: config.nodes.iter().map(|(id, node)| (*id, node.cluster_address.to_string())).collect(),

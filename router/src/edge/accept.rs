@@ -285,7 +285,7 @@ async fn connection(stream: TcpStream, peer: IpAddr, edge: Arc<Edge>, permit: Pe
         let (edge, permit) = (edge.clone(), permit.clone());
         async move {
             let path = request.uri().path();
-            if lacks_tls && !path.starts_with("/health/") && path != "/metrics" {
+            if lacks_tls && !path.starts_with("/health/") {
                 return (StatusCode::BAD_REQUEST, "this port requires TLS: use https:// or wss://\n").into_response();
             }
             edge.answer(peer, permit, request).await

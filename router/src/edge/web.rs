@@ -53,7 +53,7 @@ pub fn health(web: &Web) -> Router {
     tertulia_http::health(move || findings(&web))
 }
 
-/// `/metrics`, for the admin port if there is one, or else for the client port.
+/// `/metrics`, for the admin port alone: clients must not see it.
 pub fn scraping(web: &Web) -> Router {
     let Some(metrics) = &web.metrics else { return Router::new() };
     let shared = web.sessions.shared.clone();

@@ -16,7 +16,9 @@ use tertulia_runtime::{
     config::{Config, RedisConfig, Unusable},
 };
 
-use crate::own_config::{ID, any_port, any_udp_port, create_certificates, first_override, key_of_variable, quoted};
+use crate::own_config::{
+    ID, any_udp_port, create_certificates, distinct_ports, first_override, key_of_variable, quoted,
+};
 
 const DEFAULT_PORT: u16 = 8080;
 /// A variable with this prefix holds the contents of the file that its key would name.
@@ -142,15 +144,6 @@ worker.drain_ms = 2000
 /// An empty variable counts as unset: a platform leaves one where a reference to another service has no value.
 fn variable(name: &str) -> Option<String> {
     env::var(name).ok().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
-}
-
-fn distinct_ports() -> std::io::Result<[u16; 3]> {
-    loop {
-        let [a, b, c] = [any_port()?, any_port()?, any_port()?];
-        if a != b && b != c && a != c {
-            return Ok([a, b, c]);
-        }
-    }
 }
 
 /// Creates or empties the folder, which only its owner can enter, and locks it.

@@ -37,7 +37,7 @@ use self::{
 };
 use crate::{
     PROGRAM,
-    own_config::{ID, any_port, any_udp_port},
+    own_config::{ID, any_port, any_udp_port, distinct_ports},
     parts,
 };
 
@@ -126,12 +126,14 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
     let redis = redis::open(args.redis.as_deref(), folder, services).await?;
 
     let console_port = stable_port(args.port, CONSOLE_OFFSET)?;
+    let [router_admin_port, worker_port] = distinct_ports()?;
     let api_key = format!("tertulia_{}", folder.secret("api")?);
     let settings = Settings {
         folder: folder.path(),
         client_port: args.port,
         console_port,
-        worker_port: any_port()?,
+        router_admin_port,
+        worker_port,
         cluster_port: any_udp_port()?,
         lan,
         database: &database,

@@ -41,6 +41,7 @@ pub struct Settings<'a> {
     pub folder: &'a Path,
     pub client_port: u16,
     pub console_port: u16,
+    pub router_admin_port: u16,
     pub worker_port: u16,
     pub cluster_port: u16,
     pub lan: Option<Ipv4Addr>,
@@ -73,7 +74,7 @@ impl Settings<'_> {
     }
 
     fn text(&self) -> String {
-        let Self { client_port, console_port, worker_port, cluster_port, .. } = self;
+        let Self { client_port, console_port, router_admin_port, worker_port, cluster_port, .. } = self;
         let path = |name: &str| quoted(&self.folder.join(name).to_string_lossy());
         let key = |name: &str| path(&format!("pki/{name}"));
         let (data, secrets, pki) = (path(&format!("nodes/{}", self.database.id)), path("secrets"), path("pki"));
@@ -91,7 +92,7 @@ tls = {{ ca_file = {ca}, dir = {pki} }}
 stores.1 = {{ name = "dev", dsn = {dsn} }}
 redis.url = {redis}
 nodes.{ID} = {{ cluster_address = "127.0.0.1:{cluster_port}", admin_address = "127.0.0.1:{console_port}", home_store = 1 }}
-routers.{ID}.client_address = "127.0.0.1:{client_port}"
+routers.{ID} = {{ client_address = "127.0.0.1:{client_port}", admin_address = "127.0.0.1:{router_admin_port}" }}
 auth = {{ public_key_file = {public_key}, dev_signing_key_file = {signing_key}, api_keys.dev = "{api_key}" }}
 desk.dev_sign_in = {is_local}
 node = {{ worker_threads = 1, presence_in_redis = {has_redis} }}
@@ -135,6 +136,7 @@ mod tests {
             folder,
             client_port: 8001,
             console_port: 8002,
+            router_admin_port: 8005,
             worker_port: 8003,
             cluster_port: 8004,
             lan,

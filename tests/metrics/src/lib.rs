@@ -18,7 +18,7 @@ const SECTIONS: [(&str, fn()); 5] = [
 
 const HEAD: &str = "# Metrics
 
-Every process serves its metrics at `/metrics`: on its `admin_address`, or, a router without one, on its `client_address`.
+Every process serves its metrics at `/metrics` on its `admin_address`. A router without one serves none.
 A series appears with its first event. Those that alerts use exist from the start, with 0.
 
 See also the [alerts](../operate/recovery.md#alerts), and the files for [Prometheus and Grafana](../../deploy/README.md).

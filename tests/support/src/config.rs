@@ -37,6 +37,8 @@ pub struct Addresses {
     pub main: BTreeMap<Member, SocketAddr>,
     /// Nodes: the cluster's QUIC.
     pub cluster: BTreeMap<Member, SocketAddr>,
+    /// Routers: metrics (HTTP).
+    pub admin: BTreeMap<Member, SocketAddr>,
 }
 
 impl Addresses {
@@ -44,7 +46,8 @@ impl Addresses {
         let mut address = |member| (member, SocketAddr::new(ip(member), ports.take()));
         let main = shape.members().into_iter().map(&mut address).collect();
         let cluster = (1..=shape.nodes).map(|id| address(Member::Node(id))).collect();
-        Self { main, cluster }
+        let admin = (1..=shape.routers).map(|id| address(Member::Router(id))).collect();
+        Self { main, cluster, admin }
     }
 
     /// Of one more node, on this host.
@@ -120,7 +123,8 @@ format = "json"
         write(node_section(id, (id - 1) % shape.stores + 1, addresses));
     }
     for id in 1..=shape.routers {
-        write(format!("\n[routers.{id}]\nclient_address = \"{}\"\n", addresses.of(Member::Router(id))));
+        let (client, admin) = (addresses.of(Member::Router(id)), addresses.admin[&Member::Router(id)]);
+        write(format!("\n[routers.{id}]\nclient_address = \"{client}\"\nadmin_address = \"{admin}\"\n"));
     }
     for id in 1..=shape.workers {
         write(format!("\n[workers.{id}]\nadmin_address = \"{}\"\n", addresses.of(Member::Worker(id))));

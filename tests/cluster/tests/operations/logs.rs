@@ -130,7 +130,7 @@ async fn message_content_appears_in_no_log_or_metric() {
         }
     }
     for member in [Member::Node(1), Member::Node(2), Member::Router(1), Member::Router(2), Member::Worker(1)] {
-        let metrics = stage.cluster.get(member, "/metrics").await.unwrap().body;
+        let metrics = stage.cluster.metrics(member).await;
         assert!(metrics.contains("tertulia_build_info") && !metrics.contains(&word), "{member} counts it");
     }
     let all = ["node", "router", "worker"].map(str::to_owned);

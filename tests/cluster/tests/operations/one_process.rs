@@ -30,9 +30,7 @@ async fn people_chat_on_two_processes_and_lose_nothing_when_one_ends() {
     let talking = Talking::start(&cluster, PAIRS, |pair| [1, 1 + pair % 2]).await;
     talking.goes_on().await;
     // Each role shows what it does, and the process is shown once.
-    let (node, router) =
-        (cluster.get(Member::Node(1), "/metrics").await, cluster.get(Member::Router(1), "/metrics").await);
-    let (node, router) = (node.expect("it answers").body, router.expect("it answers").body);
+    let (node, router) = (cluster.metrics(Member::Node(1)).await, cluster.metrics(Member::Router(1)).await);
     assert!(router.contains("active_websocket_connections") && !node.contains("active_websocket_connections"));
     assert!(node.contains("tertulia_node_") && !router.contains("tertulia_node_"));
     assert!(

@@ -99,7 +99,7 @@ fn documented() -> BTreeMap<&'static str, (&'static str, BTreeSet<&'static str>)
 async fn processes_show_what_is_documented(cluster: &Cluster) {
     let documented = documented();
     for member in cluster.members().into_iter().filter(|member| member.is_ours()) {
-        let text = cluster.get(member, "/metrics").await.unwrap().body;
+        let text = cluster.metrics(member).await;
         for line in text.lines().filter(|line| !line.starts_with('#') && !line.is_empty()) {
             let (series, _) = line.rsplit_once(' ').unwrap();
             let (name, labels) = series.split_once('{').unwrap_or((series, ""));

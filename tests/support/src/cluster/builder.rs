@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs,
-    net::{IpAddr, Ipv4Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr},
     time::Duration,
 };
 
@@ -234,8 +234,6 @@ impl Builder {
         if self.on_disks {
             postgres.add_disks(self.shape.stores);
         }
-        let joining = (1..=self.shape.routers).filter(|_| self.routers_join).map(Member::Router);
-        let joining = joining.map(|router| (router, SocketAddr::new(ip(router), ports.take()))).collect();
         let ours = self.shape.members().into_iter().filter(|member| member.is_ours());
         let earlier = self.release.map(|release| Earlier::new(release, ours));
         Cluster {
@@ -247,7 +245,7 @@ impl Builder {
             hosts,
             bucket,
             clock,
-            joining,
+            routers_join: self.routers_join,
             earlier,
             running: Mutex::new(BTreeMap::new()),
             folder,
@@ -262,7 +260,7 @@ impl Cluster {
         self.start(Member::Postgres);
         self.start(Member::Redis);
         if self.shape.nodes + self.shape.routers > 0 {
-            self.expect_ctl(if self.joining.is_empty() { &["pki"] } else { &["pki", "--issuer"] });
+            self.expect_ctl(if self.routers_join { &["pki", "--issuer"] } else { &["pki"] });
         }
         self.wait_ready(Member::Postgres).await;
         self.wait_ready(Member::Redis).await;

@@ -56,8 +56,8 @@ pub struct Cluster {
     hosts: Option<Hosts>,
     bucket: Option<Bucket>,
     clock: Option<Clock>,
-    /// By router, if routers join by address: its admin port.
-    joining: BTreeMap<Member, SocketAddr>,
+    /// Whether routers join by address.
+    routers_join: bool,
     /// Where the cluster began with an earlier release.
     earlier: Option<Earlier>,
     running: Mutex<BTreeMap<Member, Process>>,
@@ -284,7 +284,7 @@ impl Cluster {
         if let (Member::Router(_), Some(bucket)) = (member, &self.bucket) {
             bucket.configure(&mut command);
         }
-        match self.joining.get(&member) {
+        match self.addresses.admin.get(&member).filter(|_| self.routers_join) {
             Some(admin) => {
                 let seeds = Vec::from_iter(self.addresses.cluster.values().map(ToString::to_string)).join(",");
                 command.args(["--join", &seeds, "--set", &format!("join.client_address={}", self.address(member))]);

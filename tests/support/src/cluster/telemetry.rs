@@ -20,7 +20,13 @@ impl Cluster {
     }
 
     pub fn metrics_address(&self, member: Member) -> SocketAddr {
-        self.joining.get(&member).copied().unwrap_or_else(|| self.address(member))
+        self.addresses.admin.get(&member).copied().unwrap_or_else(|| self.address(member))
+    }
+
+    /// All that a process shows at `/metrics`.
+    pub async fn metrics(&self, member: Member) -> String {
+        let answer = crate::http::request(self.metrics_address(member), "GET", "/metrics", None).await;
+        answer.expect("the process answers").body
     }
 
     /// A metric of a process that may not answer.

@@ -36,8 +36,7 @@ struct Readiness {
 
 impl Scraper {
     pub fn new(own: PeerName, metrics: Metrics) -> reqwest::Result<Self> {
-        // Plain HTTP, straight to the process's address. No connection stays open: on a router it would count against
-        // the connection limit.
+        // Plain HTTP, straight to the process's address. No connection stays open.
         let http = Client::builder().no_proxy().redirect(Policy::none()).tls_certs_only([]).pool_max_idle_per_host(0);
         Ok(Self { own, metrics, http: http.timeout(ANSWER_TIMEOUT).build()? })
     }

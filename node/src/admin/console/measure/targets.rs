@@ -13,14 +13,18 @@ impl Targets {
         let nodes = config.nodes.iter().map(|(id, node)| {
             (PeerName::Node(*id), reachable(node.admin_address.as_str(), Some(node.cluster_address.as_str())))
         });
-        let routers = config.routers.iter().map(|(id, router)| {
-            let metrics = router.admin_address.as_ref().unwrap_or(&router.client_address);
+        let routers = config.routers.iter().filter_map(|(id, router)| {
+            let metrics = router.admin_address.as_ref()?;
             let other = router.peer_address.as_ref().unwrap_or(&router.client_address);
-            (PeerName::Router(*id), reachable(metrics.as_str(), Some(other.as_str())))
+            Some((PeerName::Router(*id), reachable(metrics.as_str(), Some(other.as_str()))))
         });
         let workers =
             config.workers.iter().map(|(id, it)| (PeerName::Worker(*id), reachable(it.admin_address.as_str(), None)));
-        Self::new(nodes.chain(routers).chain(workers))
+        let mut targets = Self::new(nodes.chain(routers).chain(workers));
+        for id in config.routers.keys() {
+            targets.0.entry(PeerName::Router(*id)).or_default();
+        }
+        targets
     }
 
     /// An address that several processes have (`127.0.0.1:7201` on each machine) is not used: one would be taken for another.

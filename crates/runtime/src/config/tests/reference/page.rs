@@ -65,7 +65,13 @@ pub fn parse<'a>(file: &'a str, secrets: &[&str]) -> Vec<Section<'a>> {
             let stem = name.trim_end_matches("_file");
             let secret = secrets.iter().any(|it| matches(it, &format!("{}.{stem}", section.name))).then_some(stem);
             let description = mem::take(&mut comment).join(" ");
-            section.keys.push(Key { name, secret, value, is_default: line.strip_prefix('#') == Some(text), description });
+            section.keys.push(Key {
+                name,
+                secret,
+                value,
+                is_default: line.strip_prefix('#') == Some(text),
+                description,
+            });
         } else if line.is_empty() {
             comment.clear();
         } else {

@@ -29,7 +29,7 @@ async fn a_viewer_who_does_not_read_is_reset_to_the_newest_page() {
         for _ in 0..20 {
             room.write(&"\"".repeat(16_000)).await;
         }
-        let metrics = cluster.get(Member::Router(1), "/metrics").await.unwrap().body;
+        let metrics = cluster.metrics(Member::Router(1)).await;
         metrics.contains(r#"tertulia_router_room_resets_total{reason="slow"}"#).then_some(())
     })
     .await;
