@@ -19,7 +19,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    CacheLookup, Kind, codec, count,
+    CacheLookup, Kind, count,
     flights::{Flights, Lead, Turn},
     remote::{CachedValue, RedisUnavailable, RemoteCache},
 };
@@ -133,23 +133,17 @@ impl Pages {
         if let Some(page) = Page::of(&found, read.range) {
             let page = Arc::new(page);
             lead.land(page.clone());
-            if page.events.iter().all(|event| event.timer().is_none())
-                && let Some(value) = codec::encode(&name, &*page)
-            {
-                self.remote.put(name, value);
+            if page.events.iter().all(|event| event.timer().is_none()) {
+                self.remote.put(name, &*page);
             }
         }
         Ok(Some(found.readable()))
     }
 
     async fn look_up(&self, key: &PageKey, name: &str) -> (Option<Page>, CacheLookup) {
-        match self.remote.get(name).await {
-            Ok(CachedValue::Value(bytes)) => match codec::decode(name, &bytes).filter(|page: &Page| page.is_sound(key))
-            {
-                Some(page) => (Some(page), CacheLookup::Hit),
-                None => (None, CacheLookup::Invalid),
-            },
-            Ok(CachedValue::Foreign) => (None, CacheLookup::Invalid),
+        match self.remote.get::<Page>(name).await {
+            Ok(CachedValue::Value(page)) if page.is_sound(key) => (Some(page), CacheLookup::Hit),
+            Ok(CachedValue::Value(_) | CachedValue::Foreign) => (None, CacheLookup::Invalid),
             Ok(CachedValue::Nothing) => (None, CacheLookup::Miss),
             Err(RedisUnavailable) => (None, CacheLookup::Skipped),
         }

@@ -11,7 +11,7 @@ use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::ProfileRecord;
 
 use super::{
-    CacheLookup, Kind, codec, count,
+    CacheLookup, Kind, count,
     flights::{Flights, Turn},
     pages::At,
     remote::{CachedValue, RedisUnavailable, RemoteCache},
@@ -62,17 +62,14 @@ impl Profiles {
         };
         (0..users.len() - asked.len()).for_each(|_| count(Kind::Profile, CacheLookup::Miss));
         let names: Vec<String> = asked.iter().map(|user| name(*user)).collect();
-        let lying = join_all(names.iter().map(|name| self.remote.get(name))).await;
+        let lying = join_all(names.iter().map(|name| self.remote.get::<ProfileRecord>(name))).await;
         let mut kept = HashMap::new();
-        for ((user, name), lying) in asked.into_iter().zip(&names).zip(lying) {
+        for (user, lying) in asked.into_iter().zip(lying) {
             let outcome = match lying {
-                Ok(CachedValue::Value(bytes)) => match codec::decode::<ProfileRecord>(name, &bytes) {
-                    Some(record) if record.user == user => {
-                        kept.insert(user, record);
-                        continue;
-                    }
-                    Some(_) | None => CacheLookup::Invalid,
-                },
+                Ok(CachedValue::Value(record)) => {
+                    kept.insert(user, record);
+                    continue;
+                }
                 Ok(CachedValue::Foreign) => CacheLookup::Invalid,
                 Ok(CachedValue::Nothing) => CacheLookup::Miss,
                 Err(RedisUnavailable) => CacheLookup::Skipped,
@@ -126,10 +123,7 @@ impl Profiles {
     }
 
     fn keep(&self, record: &ProfileRecord) {
-        let name = name(record.user);
-        if let Some(value) = codec::encode(&name, record) {
-            self.remote.put(name, value);
-        }
+        self.remote.put(name(record.user), record);
     }
 
     pub fn changing(&self, batch: &FoldBatch) {

@@ -4,12 +4,16 @@
 use std::{sync::Arc, time::Duration};
 
 use redis::{Pipeline, RedisError};
+use serde::{Serialize, de::DeserializeOwned};
 use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_runtime::telemetry::Recurring;
 use tokio::{sync::mpsc, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use super::{budget::Budget, codec::VALUE_MAX_BYTES};
+use super::{
+    budget::Budget,
+    codec::{Codec, VALUE_MAX_BYTES},
+};
 use crate::metrics as names;
 
 /// How long a reader waits for Redis.
@@ -26,8 +30,8 @@ struct Write {
 }
 
 /// The result of reading a key.
-pub enum CachedValue {
-    Value(Vec<u8>),
+pub enum CachedValue<T> {
+    Value(T),
     Nothing,
     /// The key holds data that this cache did not write.
     Foreign,
@@ -41,6 +45,7 @@ pub struct RemoteCache(Arc<Inner>);
 
 struct Inner {
     link: RedisLink,
+    codec: Codec,
     failures: Recurring,
     writes: mpsc::Sender<Write>,
     ttl: Duration,
@@ -53,11 +58,12 @@ pub struct RemoteCacheInputs(mpsc::Receiver<Write>);
 impl RemoteCache {
     pub fn new(client: RedisClient, ttl: Duration, bytes_max: usize) -> (Self, RemoteCacheInputs) {
         let (writes, inputs) = mpsc::channel(WRITES_MAX);
-        let inner = Inner { link: RedisLink::optional(client), failures: Recurring::default(), writes, ttl, bytes_max };
+        let (link, codec) = (RedisLink::optional(client), Codec::random());
+        let inner = Inner { link, codec, failures: Recurring::default(), writes, ttl, bytes_max };
         (Self(Arc::new(inner)), RemoteCacheInputs(inputs))
     }
 
-    pub async fn get(&self, key: &str) -> Result<CachedValue, RedisUnavailable> {
+    pub async fn get<T: DeserializeOwned>(&self, key: &str) -> Result<CachedValue<T>, RedisUnavailable> {
         if !self.0.link.is_connected() {
             return Err(RedisUnavailable);
         }
@@ -66,7 +72,7 @@ impl RemoteCache {
         command.arg(key).arg(0).arg(VALUE_MAX_BYTES);
         match self.0.link.command::<Vec<u8>>(&command, READ_TIMEOUT).await {
             Ok(value) if value.is_empty() => Ok(CachedValue::Nothing),
-            Ok(value) => Ok(CachedValue::Value(value)),
+            Ok(value) => Ok(self.0.codec.decode(key, value).map_or(CachedValue::Foreign, CachedValue::Value)),
             Err(error) if error.code() == Some("WRONGTYPE") => Ok(CachedValue::Foreign),
             Err(error) => {
                 self.failed("read", &error);
@@ -76,8 +82,11 @@ impl RemoteCache {
     }
 
     /// Queues a best-effort write.
-    pub fn put(&self, key: String, value: Vec<u8>) {
-        if self.0.link.is_connected() && self.0.writes.try_send(Write { key, value }).is_err() {
+    pub fn put(&self, key: String, value: &impl Serialize) {
+        if self.0.link.is_connected()
+            && let Some(value) = self.0.codec.encode(&key, value)
+            && self.0.writes.try_send(Write { key, value }).is_err()
+        {
             count_failure("dropped");
         }
     }

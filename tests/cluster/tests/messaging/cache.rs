@@ -234,6 +234,19 @@ async fn edits_deletions_and_reactions_show_at_once_with_the_cache_and_without()
 }
 
 #[tokio::test]
+async fn redis_never_holds_readable_text_of_a_cached_page() {
+    let mut stage = Stage::open(true).await;
+    let message = stage.ana.send_in(stage.group, "secret", "the key is under the mat").await;
+    let key = format!("tertulia:page:{}:latest:20", stage.group);
+    let cached = eventually("the page to be cached", async || {
+        latest(&mut stage.bea, stage.group).await;
+        bulk(&redis(&stage.cluster, &[b"GET", key.as_bytes()]).await)
+    })
+    .await;
+    assert!(!String::from_utf8_lossy(&cached).contains(message.content.as_deref().expect("it has text")));
+}
+
+#[tokio::test]
 async fn a_removed_member_cannot_read_a_cached_history_page() {
     let mut stage = Stage::open(true).await;
     let last = stage.say().await;
@@ -334,7 +347,7 @@ async fn corrupt_or_stale_cached_pages_do_not_affect_responses() {
     let of_another = get(&mut stage, other.conversation_id).await;
     let mut spoilt = old.clone();
     *spoilt.last_mut().expect("it is not empty") ^= 1;
-    let lies: [&[u8]; 6] = [b"garbage", &of_another, &spoilt, &old[..old.len() / 2], &[1; 9], &vec![b'x'; 1 << 20]];
+    let lies: [&[u8]; 6] = [b"garbage", &of_another, &spoilt, &old[..old.len() / 2], &[2; 13], &vec![b'x'; 1 << 20]];
     for lie in lies {
         let before = outcomes(&stage.cluster, "page", "invalid").await;
         // Retry: if Redis timed out, the node never saw the false entry, and may have overwritten it.
@@ -347,7 +360,7 @@ async fn corrupt_or_stale_cached_pages_do_not_affect_responses() {
         // If overwriting the false entry timed out, the next read does it.
         eventually("the lie to be overwritten", async || {
             assert_eq!(stage.all_see(&last).await, expected);
-            (get(&mut stage, group).await == old).then_some(())
+            (get(&mut stage, group).await != lie).then_some(())
         })
         .await;
     }

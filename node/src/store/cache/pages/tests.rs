@@ -7,6 +7,7 @@ use tertulia_shard_map::{MessageNo, UserId};
 use tertulia_wire::{EventKind, ReactionCount, Since, cluster::Reader};
 
 use super::*;
+use crate::store::cache::codec::Codec;
 
 const CONVERSATION: ConversationId = ConversationId::from_u128(9);
 const EMOJIS: [&str; 2] = ["👍", "🎉"];
@@ -115,8 +116,9 @@ proptest! {
         let Some(page) = Page::of(&log.page(loader.0, bounds(loader.1), range, limit), range) else { return Ok(()) };
         let key = PageKey { conversation: CONVERSATION, range, limit: limit as u32 };
         let name = key.name();
-        let bytes = codec::encode(&name, &page).expect("it is small");
-        let page: Page = codec::decode(&name, &bytes).expect("it is a page");
+        let codec = Codec::random();
+        let bytes = codec.encode(&name, &page).expect("it is small");
+        let page: Page = codec.decode(&name, bytes).expect("it is a page");
         prop_assert!(page.is_sound(&key));
         for (user, seen) in others {
             let expected = log.page(user, bounds(seen), range, limit);
