@@ -59,6 +59,7 @@ NEEDS=(
     'faults strace' ' (clients::phone_disk|faults::(disks|chaos))::|failed_to_sync'
     'faults network' ' faults::chaos::|::harness .*datagrams'
     'faults hosts' ' operations::joining::'
+    'relays' ' safety::store_tls::a_public'
     'patroni' ' faults::failover::'
     'release' ' releases::(old_clients::.*terminal|upgrade::)| web::console::.*last_release| operations::joining::pooler::stores_behind'
 )

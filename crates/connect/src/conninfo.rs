@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use tokio_postgres::config::{ChannelBinding, Host, TargetSessionAttrs};
 
 use crate::{
-    Dsn,
-    options::{Roots, SslMode},
+    Dsn, dsn,
+    options::{Roots, SslMode, TlsOptions, next_separator},
 };
 
 impl Dsn {
@@ -17,10 +17,10 @@ impl Dsn {
     }
 
     /// The environment in which libpq's programs reach the primary. Unlike an argument, it hides the password from other users.
-    pub fn libpq_environment(&self) -> Vec<(&'static str, String)> {
+    pub async fn libpq_environment(&self) -> Vec<(&'static str, String)> {
         let now = self.current();
         let path = |path: &PathBuf| path.display().to_string();
-        let mode = match now.options.mode {
+        let mode = match now.options.mode.at(&now).await {
             SslMode::Disable => "disable",
             SslMode::Unset | SslMode::Prefer => "prefer",
             SslMode::Require => "require",
@@ -51,9 +51,9 @@ impl Dsn {
 
     /// A connection string for another machine. It has the password, but not `sslrootcert`, `sslcert` and `sslkey`,
     /// whose files are local.
-    pub fn conninfo(&self) -> String {
+    pub async fn conninfo(&self) -> String {
         let config = self.current();
-        let sslmode = match config.options.mode {
+        let sslmode = match config.options.mode.at(&config).await {
             SslMode::Disable => "disable",
             SslMode::Unset | SslMode::Prefer => "prefer",
             SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => "require",
@@ -86,6 +86,16 @@ impl Dsn {
     }
 }
 
+/// Adds `sslmode=require` to a connection string for libpq, if it leaves TLS open at a public address. One with
+/// parameters that only libpq knows stays as it is.
+pub async fn with_tls_if_public(conninfo: String) -> String {
+    let Ok((config, TlsOptions { mode, .. })) = dsn::read(&conninfo) else { return conninfo };
+    if mode.at(&config).await == mode {
+        return conninfo;
+    }
+    format!("{conninfo}{}sslmode=require", next_separator(&conninfo))
+}
+
 fn host(host: &Host) -> String {
     match host {
         Host::Tcp(name) => name.clone(),
@@ -101,20 +111,35 @@ fn list(values: impl IntoIterator<Item = impl ToString>) -> String {
 mod tests {
     use super::*;
 
-    #[test]
-    fn conninfo_serializes_and_escapes_the_connection_parameters() {
+    #[tokio::test]
+    async fn conninfo_serializes_and_escapes_the_connection_parameters() {
         let dsn = Dsn::parse(r"postgresql://me:it%27s%20s%5Cecret@one:5432,two:5433/chat?sslmode=require").unwrap();
         assert_eq!(
-            dsn.conninfo(),
+            dsn.conninfo().await,
             r"host='one,two' port='5432,5433' user='me' password='it\'s s\\ecret' dbname='chat' sslmode=require connect_timeout=5"
         );
         let mut dsn = Dsn::parse("host=db hostaddr=192.0.2.1 options=-cwork_mem=8MB channel_binding=require").unwrap();
         dsn.own_options("-c jit=off");
         assert_eq!(dsn.get_options(), Some("-cwork_mem=8MB -c jit=off"));
         assert_eq!(
-            dsn.conninfo(),
+            dsn.conninfo().await,
             "host='db' hostaddr='192.0.2.1' options='-cwork_mem=8MB -c statement_timeout=0' \
-             channel_binding='require' sslmode=prefer connect_timeout=5"
+             channel_binding='require' sslmode=require connect_timeout=5"
         );
+        assert!(dsn.libpq_environment().await.contains(&("PGSSLMODE", "require".to_owned())));
+    }
+
+    #[tokio::test]
+    async fn a_given_conninfo_changes_only_where_it_leaves_tls_open_at_a_public_address() {
+        for (text, added) in [
+            ("host=192.0.2.1", " sslmode=require"),
+            ("postgresql://192.0.2.1/chat", "?sslmode=require"),
+            ("postgresql://192.0.2.1/chat?sslmode=prefer", "&sslmode=require"),
+            ("host=192.0.2.1 sslmode=disable", ""),
+            ("host=192.0.2.1 sslmode=verify-full sslrootcert=/of/another/machine.pem", ""),
+            ("host=10.0.0.1", ""),
+        ] {
+            assert_eq!(with_tls_if_public(text.to_owned()).await, format!("{text}{added}"));
+        }
     }
 }

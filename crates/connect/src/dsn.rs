@@ -257,7 +257,7 @@ impl DerefMut for Dsn {
     }
 }
 
-fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
+pub fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
     let (rest, options) = options::part(&normalise_dsn(text))?;
     let mut config: Config = rest.parse().map_err(InvalidDsn::Rest)?;
     // An `sslmode` that was not split off would be overwritten below.

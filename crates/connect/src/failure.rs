@@ -129,7 +129,9 @@ impl Cause {
             }
             Self::NotAdmitted => &format!("set sslmode=require, and admit the nodes in {list}"),
             Self::NeedsTls => "set sslmode=require in the DSN",
-            Self::LacksTls => "turn TLS on in Postgres; behind a local proxy that encrypts, set sslmode=disable",
+            Self::LacksTls => {
+                "turn TLS on in Postgres, which a public address requires; if a proxy or a VPN encrypts, set sslmode=disable"
+            }
             Self::Handshake => "check that the port is Postgres's, and that it accepts TLS 1.2 or 1.3 and any sslcert",
             Self::Certificate => {
                 "name the file of the server's CA in sslrootcert, and use the host name that its certificate has; \

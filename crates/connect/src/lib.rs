@@ -22,6 +22,7 @@ mod transport;
 mod trust;
 
 pub use access::revoke_after_restore;
+pub use conninfo::with_tls_if_public;
 pub use dsn::{Dsn, InvalidDsn, LoginRefused};
 pub use failure::may_be_starting;
 pub use lineage::PrimaryRefused;

@@ -6,7 +6,10 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tertulia_runtime::config::{Secret, StoreConfig, Unusable, read_text};
 use tertulia_shard_map::{StoreLocation, Weight};
 
-use crate::{Dsn, InvalidDsn, normalise_dsn, options::is_url};
+use crate::{
+    Dsn, InvalidDsn, normalise_dsn,
+    options::{is_url, next_separator},
+};
 
 /// Builds a store's configuration from its location in the shard map and its password file.
 pub fn locate_store(name: &str, location: &StoreLocation, secrets_dir: &Path) -> Result<StoreConfig, Unusable> {
@@ -38,7 +41,7 @@ pub fn has_password(dsn: &str) -> Result<bool, InvalidDsn> {
 fn with_password(dsn: &str, password: &str) -> String {
     let dsn = normalise_dsn(dsn);
     if is_url(&dsn) {
-        let separator = if dsn.contains('?') { '&' } else { '?' };
+        let separator = next_separator(&dsn);
         format!("{dsn}{separator}password={}", utf8_percent_encode(password, NON_ALPHANUMERIC))
     } else {
         format!("{dsn} password='{}'", password.replace('\\', "\\\\").replace('\'', "\\'"))

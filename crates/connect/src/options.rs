@@ -7,7 +7,7 @@ use percent_encoding::percent_decode_str;
 /// `sslmode`, as libpq has it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum SslMode {
-    /// No `sslmode` is given: whatever the server accepts.
+    /// No `sslmode` is given: whatever the server accepts. See [`SslMode::at`] for public addresses.
     #[default]
     Unset,
     Disable,
@@ -59,6 +59,15 @@ pub fn part(text: &str) -> Result<(String, TlsOptions), InvalidOption> {
 
 pub fn is_url(text: &str) -> bool {
     ["postgres://", "postgresql://"].iter().any(|scheme| text.starts_with(scheme))
+}
+
+/// What must precede a parameter that is appended to this string.
+pub fn next_separator(text: &str) -> char {
+    match (is_url(text), text.contains('?')) {
+        (false, _) => ' ',
+        (true, false) => '?',
+        (true, true) => '&',
+    }
 }
 
 /// Whether several lines of an environment file were pasted.

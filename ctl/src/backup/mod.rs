@@ -177,7 +177,7 @@ fn quoted(name: &str) -> String {
 /// Runs a Postgres tool on a store. The connection's settings are passed in the environment, where other users cannot
 /// see the password.
 async fn run_on(config: &Config, store: StoreId, mut command: Command) -> anyhow::Result<()> {
-    command.envs(primary_of(store, &config.stores[&store])?.libpq_environment()).arg("--no-password");
+    command.envs(primary_of(store, &config.stores[&store])?.libpq_environment().await).arg("--no-password");
     run_for(store, command).await
 }
 

@@ -118,12 +118,14 @@ impl MoveEnd {
     pub async fn subscribe(&self, filling: Filling, source: &Self) -> Result<(), StoreError> {
         let name = self.name(filling);
         let Store { dsn, replication_dsn, .. } = &source.store;
-        let dsn = replication_dsn.get().as_ref().clone().unwrap_or_else(|| {
-            if dsn.checks_certificate() {
-                tracing::warn!(store = %source.store.id, "a move does not check its source's certificate: set replication_dsn");
-            }
-            dsn.conninfo()
-        });
+        let given = replication_dsn.get().as_ref().clone();
+        if given.is_none() && dsn.checks_certificate() {
+            tracing::warn!(store = %source.store.id, "a move does not check its source's certificate: set replication_dsn");
+        }
+        let dsn = match given {
+            Some(given) => tertulia_connect::with_tls_if_public(given).await,
+            None => dsn.conninfo().await,
+        };
         self.client.execute(UNLOGGED, &[]).await?;
         self.client.execute(NAME_SOURCE, &[&dsn]).await?;
         let create = format!(

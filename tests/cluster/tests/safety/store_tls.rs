@@ -1,14 +1,19 @@
 //! Postgres and Redis that take nothing but TLS, from somebody with a password and a certificate.
 
 use std::{
-    fs,
+    env, fs,
+    io::{Read as _, Write as _},
+    net::TcpListener,
     os::unix::fs::{MetadataExt, PermissionsExt, chown},
     path::{Path, PathBuf},
+    process::Command,
+    sync::mpsc,
+    thread,
 };
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tertulia_connect::Dsn;
-use tertulia_test_support::{Cluster, Member};
+use tertulia_test_support::{Cluster, Member, binary, succeeded};
 
 use crate::fixtures::chatting::Chatting;
 
@@ -204,4 +209,59 @@ async fn chat_and_slot_moves_work_when_postgres_and_redis_require_tls() {
     let logs = cluster.members().into_iter().map(|member| (member, cluster.log(member)));
     let telling = logs.filter(|(_, log)| log.contains("a\\secret") || log.contains("a\\\\secret"));
     assert_eq!(telling.map(|(member, _)| member).collect::<Vec<_>>(), [], "the password is in no log");
+}
+
+/// A stand-in for a Postgres without TLS. Returns its port, and a message for each login in plain.
+fn without_tls() -> (u16, mpsc::Receiver<()>) {
+    const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
+    let (listener, (login, logins)) = (TcpListener::bind("0.0.0.0:0").unwrap(), mpsc::channel());
+    let port = listener.local_addr().unwrap().port();
+    thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let mut start = [0; 8];
+            while stream.read_exact(&mut start).is_ok() {
+                if start != SSL_REQUEST {
+                    login.send(()).unwrap();
+                    break;
+                }
+                stream.write_all(b"N").unwrap();
+            }
+        }
+    });
+    (port, logins)
+}
+
+#[test]
+fn a_public_address_gets_no_login_in_plain_and_a_dry_run_says_why() {
+    // The test runs again in a network of its own, where both addresses are this machine's.
+    if env::var_os("IN_OWN_NETWORK").is_none() {
+        let script = r#"PATH=$PATH:/usr/sbin && ip link set lo up && ip addr add 192.0.2.1 dev lo && ip addr add 10.0.0.1 dev lo && exec "$@""#;
+        let mut again = Command::new("unshare");
+        again.args(["--net", "--map-root-user", "sh", "-c", script, "sh"]).arg(env::current_exe().unwrap());
+        let output = again.args(["--exact", thread::current().name().unwrap()]).env("IN_OWN_NETWORK", "1").output();
+        assert!(succeeded(&output.unwrap()).contains("1 passed"));
+        return;
+    }
+    let config = tempfile::NamedTempFile::new().unwrap();
+    let node = "nodes.1 = { cluster_address = '127.0.0.1:1', admin_address = '127.0.0.1:2', home_store = 1 }";
+    for (dsn, needs_tls) in [
+        ("host=192.0.2.1 port=PORT user=me", true),
+        ("postgresql://me@192.0.2.1:PORT/chat", true),
+        ("postgresql://me@192.0.2.1:PORT/chat?sslmode=prefer", true),
+        ("postgresql://me@192.0.2.1:PORT/chat?sslmode=disable", false),
+        ("host=10.0.0.1 port=PORT user=me", false),
+    ] {
+        let (port, logins) = without_tls();
+        let dsn = dsn.replace("PORT", &port.to_string());
+        fs::write(&config, format!("{node}\nredis.url = 'none'\nstores.1 = {{ name = 'a', dsn = '{dsn}' }}")).unwrap();
+        let mut check = Command::new(binary("tertulia-server"));
+        let output = check.args(["--check", "--roles=node", "--config"]).arg(config.path()).output().unwrap();
+        let found = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success(), "{dsn}");
+        assert_eq!(
+            (found.contains("turn TLS on"), logins.try_recv().is_err()),
+            (needs_tls, needs_tls),
+            "{dsn}: {found}"
+        );
+    }
 }
