@@ -44,6 +44,12 @@ pub async fn complete(mut config: Config, passwords: Passwords) -> anyhow::Resul
     Ok(config)
 }
 
+/// Adds only the stores of the shard map, with their passwords. That takes the operator's certificate.
+pub async fn with_stores_of_map(mut config: Config) -> anyhow::Result<Config> {
+    config.stores = complete(config.clone(), Passwords::Needed).await?.stores;
+    Ok(config)
+}
+
 /// Asks each `--join` address about its cluster. Yields the responses as they arrive.
 pub async fn ask_seeds(config: &Config) -> anyhow::Result<FuturesUnordered<impl Future<Output = Seed> + use<>>> {
     let (addresses, operator) = (resolve(config.join.seeds.iter().map(Address::as_str)).await, operator(config)?);

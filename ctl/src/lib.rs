@@ -59,7 +59,7 @@ use tertulia_runtime::{cli, cli::ConfigArgs, config::Config};
 use tertulia_wire::audit::{Act, Outcome};
 
 use crate::discover::{Passwords, complete};
-pub use crate::ready::initialise_and_wait;
+pub use crate::{discover::with_stores_of_map, ready::initialise_and_wait};
 
 pub const BINARY: &str = "tertuliactl";
 const ABOUT: &str = "Operates a Tertulia cluster";

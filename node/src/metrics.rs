@@ -192,7 +192,7 @@ fn describe_stores() {
         CACHE_REQUESTS_TOTAL,
         Unit::Count,
         "Cache lookups, by {kind} (page, profile) and {outcome}: hit, shared (joined another reader's load), miss, \
-         stale (changed since it was cached), invalid (corrupt or altered entry), skipped (Redis was bypassed or did \
+         stale (changed since it was cached), invalid (corrupt, or another owner's entry), skipped (Redis was bypassed or did \
          not respond)"
     );
     describe_counter!(

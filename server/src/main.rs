@@ -25,7 +25,8 @@ Commands:
   dev        Run a whole cluster for development, without a configuration";
 
 fn parts() -> Vec<Part> {
-    vec![tertulia_node::process::part(), tertulia_router::part(), tertulia_worker::part()]
+    let node = tertulia_node::process::part().discovering(|config| Box::pin(tertulia_ctl::with_stores_of_map(config)));
+    vec![node, tertulia_router::part(), tertulia_worker::part()]
 }
 
 fn main() -> ExitCode {

@@ -42,8 +42,14 @@ struct ServerArgs {
     #[arg(long, value_name = "ROLE", value_enum, value_delimiter = ',')]
     roles: Vec<Role>,
     /// Do not start: read the configuration and its files, try the stores and Redis, and print what would fail
-    #[arg(long, requires = "id")]
+    #[arg(long)]
     check: bool,
+}
+
+impl ServerArgs {
+    fn wants(&self, part: &Part) -> bool {
+        self.roles.is_empty() || self.roles.contains(&part.role)
+    }
 }
 
 /// The configuration gives this process no role.
@@ -61,10 +67,13 @@ pub struct Part {
     pub(crate) main: Main,
     pub(crate) inspect: Option<InspectStore>,
     dry_run: Option<DryRun>,
+    discover: Option<Discover>,
 }
 
 /// Loads what a role's start loads, without listening or writing. Returns the checks of the servers that it needs.
 pub type DryRun = for<'a> fn(&'a Config, &'a Supervisor) -> LocalBoxFuture<'a, anyhow::Result<Vec<Check>>>;
+/// Adds to a configuration what only the running cluster knows.
+pub type Discover = fn(Config) -> LocalBoxFuture<'static, anyhow::Result<Config>>;
 type Main = Box<dyn FnOnce(Start) -> Pin<Box<dyn Future<Output = Ended>>> + Send>;
 type Ended = anyhow::Result<ExitReason>;
 
@@ -73,7 +82,7 @@ impl Part {
     where
         F: Future<Output = Ended> + 'static,
     {
-        Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None, dry_run: None }
+        Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None, dry_run: None, discover: None }
     }
 
     /// Lets a node inspect stores for the operator before it belongs to a cluster.
@@ -87,14 +96,23 @@ impl Part {
         Self { dry_run: Some(dry_run), ..self }
     }
 
+    /// Completes the configuration for `--check`.
+    #[must_use]
+    pub fn discovering(self, discover: Discover) -> Self {
+        Self { discover: Some(discover), ..self }
+    }
+
     pub const fn role(&self) -> Role {
         self.role
     }
 
-    async fn problems(&self, name: PeerName, config: &Config) -> anyhow::Result<Vec<Check>> {
-        let setup = Setup::configured(name, config)?;
-        for address in setup.address.iter().chain(&setup.admin_address) {
-            address.resolve()?;
+    /// `name` is `None` for a process that joins by address.
+    async fn problems(&self, name: Option<PeerName>, config: &Config) -> anyhow::Result<Vec<Check>> {
+        if let Some(name) = name {
+            let setup = Setup::configured(name, config)?;
+            for address in setup.address.iter().chain(&setup.admin_address) {
+                address.resolve()?;
+            }
         }
         let Some(dry_run) = self.dry_run else { return Ok(Vec::new()) };
         let supervisor = Supervisor::new();
@@ -121,7 +139,7 @@ pub fn run_parts(binary: &'static str, about: &'static str, parts: Vec<Part>) ->
 
 /// The roles to run.
 fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::Result<Vec<(Part, Launch)>> {
-    parts.retain(|part| args.roles.is_empty() || args.roles.contains(&part.role));
+    parts.retain(|part| args.wants(part));
     let (mut chosen, mut lacking) = (Vec::new(), None);
     if let Some(id) = args.process.id {
         let wanted: Vec<&str> = parts.iter().map(|part| part.role.in_map().as_str()).collect();
@@ -150,8 +168,19 @@ fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::R
 async fn check(args: &ServerArgs, parts: Vec<Part>) -> anyhow::Result<ExitCode> {
     let config = args.process.load()?;
     let mut problems = Vec::new();
-    for (part, launch) in choose(args, &config, parts)? {
-        problems.extend(part.problems(launch.name().context("the process has no name")?, &config).await?);
+    let chosen: Vec<_> = if args.process.id.is_some() {
+        choose(args, &config, parts)?.into_iter().map(|(part, launch)| (part, launch.name())).collect()
+    } else {
+        // `choose` would open the folder of a node that may be running.
+        parts.into_iter().filter(|part| args.wants(part)).map(|part| (part, None)).collect()
+    };
+    for (part, name) in chosen {
+        part.role.require_secrets(&config)?;
+        let config = match part.discover {
+            Some(discover) => discover(config.clone()).await?,
+            None => config.clone(),
+        };
+        problems.extend(part.problems(name, &config).await?);
     }
     let code = if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE };
     problems.extend(config.former_defaults());
@@ -164,7 +193,7 @@ pub async fn problems_of(config: &Config, id: u32, parts: Vec<Part>) -> anyhow::
     let mut problems = Vec::new();
     for part in parts.into_iter().filter(|part| part.role.ids(config).contains(&id)) {
         part.role.require_secrets(config)?;
-        problems.extend(part.problems(part.role.name(id), config).await?);
+        problems.extend(part.problems(Some(part.role.name(id)), config).await?);
     }
     Ok(Check::tidy(problems))
 }
