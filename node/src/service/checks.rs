@@ -28,14 +28,15 @@ impl Shared {
     pub(super) async fn check(&self, scope: CheckScope) -> Vec<Check> {
         match scope {
             CheckScope::Node => {
-                let (stores, redis, machine, teams) = tokio::join!(
+                let (stores, redis, machine, teams, retention) = tokio::join!(
                     self.check_stores(self.serving()),
                     self.redis.check(),
                     self.check_machine(),
-                    self.check_teams()
+                    self.check_teams(),
+                    self.check_retention()
                 );
                 let (identity, network) = (vec![self.endpoint.identity().check()], self.endpoint.check_network());
-                [stores, redis, machine, teams, identity, network, self.monitor.failing_urls()].concat()
+                [stores, redis, machine, teams, retention, identity, network, self.monitor.failing_urls()].concat()
             }
             CheckScope::Machine => self.check_machine().await,
             CheckScope::TestAlert => {
@@ -108,15 +109,31 @@ impl Shared {
         join_all(self.store_ids().into_iter().map(|id| self.check_store(id, purpose))).await.concat()
     }
 
-    /// Each store is read by the node that owns its first slot.
-    async fn check_teams(&self) -> Vec<Check> {
-        let map = self.map.borrow().clone().filter(|_| self.config.conversations.teams.are_on());
-        let Some(map) = map else { return Vec::new() };
-        let is_own = |store: StoreId| {
-            let first = map.slot_count().slots().find(|slot| map.slot(*slot).store == store);
+    /// The stores whose data this node checks: those whose first slot it owns.
+    fn own_stores(&self) -> Vec<StoreId> {
+        let Some(map) = self.map.borrow().clone() else { return Vec::new() };
+        let is_own = |store: &StoreId| {
+            let first = map.slot_count().slots().find(|slot| map.slot(*slot).store == *store);
             first.and_then(|slot| map.owner(slot)).is_some_and(|it| PeerName::Node(it.node) == self.setup.name())
         };
-        let checks = self.store_ids().into_iter().filter(|id| is_own(*id)).map(async |id| {
+        self.store_ids().into_iter().filter(is_own).collect()
+    }
+
+    async fn check_retention(&self) -> Vec<Check> {
+        let checks = self.own_stores().into_iter().map(async |id| {
+            // A store that is down has a finding of its own.
+            let (count, groups) = self.stores.get(&id)?.owned_groups_with_retention().await.ok()?;
+            let listed = Vec::from_iter(groups.iter().map(ToString::to_string)).join(", ");
+            let text = format!("groups in store {id} whose retention a user may have set: {count} ({listed})");
+            let fix = "where your back end did not set them, set `retention_days` and `retention_messages` to 0";
+            (count > 0).then(|| Check::warning("retention", text, fix))
+        });
+        join_all(checks).await.into_iter().flatten().collect()
+    }
+
+    async fn check_teams(&self) -> Vec<Check> {
+        let stores = self.own_stores().into_iter().filter(|_| self.config.conversations.teams.are_on());
+        let checks = stores.map(async |id| {
             let found = match self.stores.get(&id)?.undecided_conversations().await {
                 Ok(found) => {
                     let (count, example) = found?;

@@ -9,6 +9,7 @@ pub(super) mod history;
 pub(super) mod imported;
 pub(super) mod lists;
 pub(super) mod overview;
+mod owned_retention;
 pub(super) mod previews;
 pub(super) mod record;
 pub(super) mod responses;

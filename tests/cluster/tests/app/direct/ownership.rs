@@ -268,3 +268,26 @@ async fn the_back_ends_group_has_no_owner_and_no_user_sets_retention() {
         assert_eq!(app.code("PATCH", &settings, change).await, "ok");
     }
 }
+
+#[tokio::test]
+async fn doctor_lists_the_older_groups_whose_owner_may_have_set_their_retention() {
+    let cluster = &start(true).await;
+    let app = Caller::app(cluster);
+    let group = async |name, app_owned: bool, days: u32| {
+        app.group(name, &["ana"], json!({ "app_owned": app_owned, "retention_days": days })).await
+    };
+    let (owned, of_app, kept) = (group("a", false, 30).await, group("b", true, 30).await, group("c", false, 0).await);
+    for store in cluster.stores() {
+        let age = "UPDATE conversation SET created_at_ms = created_at_ms - 86400000";
+        cluster.sql(store).await.batch_execute(age).await.unwrap();
+    }
+    let new = group("d", false, 30).await;
+    let listed = || {
+        let found = String::from_utf8(cluster.ctl(&["doctor"]).stdout).unwrap();
+        [&owned, &of_app, &kept, &new].map(|path| found.contains(path.trim_start_matches("/conversations/")))
+    };
+    assert_eq!(listed(), [true, false, false, false]);
+    let unset = json!({ "change": { "settings": { "retention_days": 0 } } });
+    assert_eq!(app.code("PATCH", &format!("{owned}/settings"), unset).await, "ok");
+    assert_eq!(listed(), [false; 4]);
+}
