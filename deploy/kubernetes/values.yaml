@@ -20,9 +20,7 @@ store:
 #   redis.url: redis://redis:6379/0
 #   router.trusted_proxies: [10.0.0.0/8]   the proxies that forward client requests, such as Ingress pods
 #   router.drain_ms: 35000                 enough for 16,000 sessions. A pod gets 30 s more to stop
-#   profiles: {users_edit: [], picture_hosts: [cdn.example.org]}   your app owns users' names and pictures
-config:
-  log: {format: json}
+config: {}
 
 # Each role also takes `env` and `envFrom`, as a container does, and `nodeSelector`, `tolerations` and `podAnnotations`, as a pod does.
 node:

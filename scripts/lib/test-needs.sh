@@ -45,7 +45,7 @@ NEEDS=(
     'package_tests' ' operations::packages::'
     'setup_tools' ' operations::packages::'
     'conda_postgres' ' operations::packages::an_ordinary_user'
-    'chart' ' operations::packages::the_(image|chart|release)'
+    'chart' ' operations::packages::the_(image|chart|release)| operations::defaults::the_chart'
     'program docker-registry' ' operations::packages::the_release'
     'program openssl' ' operations::packages::(the_release|the_one_machine|nginx)'
     'program skopeo' ' operations::packages::the_release'

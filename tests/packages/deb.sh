@@ -21,6 +21,8 @@ refuses "as root" runuser -u tertulia -- tertulia-setup
 refuses "need a key" tertulia-setup --issuer app.example
 prints "ready at $ROUTER" tertulia-setup --secret-file "$KEY" "${CLAIMS[@]}"
 tertuliactl status
+# It adds only the issuer, so that the built-in defaults apply.
+equal "[auth.issuers.app]" "$(grep -vxFf "$CHECKOUT/deploy/package/cluster.toml" "$CONFIG" | grep '^\[')"
 equal 2 "$(chat "$KEY")"
 tertuliactl verify
 grep -qx 'appendonly yes' /etc/redis/redis.conf

@@ -7,16 +7,6 @@ create_user_and_configuration() {
         useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin tertulia
     [[ -d $ETC ]] || install -d -m 750 -g tertulia "$ETC"
     [[ -e $CONFIG ]] || install -m 644 "$PREFIX/share/tertulia/cluster.toml" "$CONFIG"
-    # Add these settings only to a new installation, recognised by having no certificates. The packaged file lacks them,
-    # so that an upgrade does not change a running app.
-    [[ -d $ETC/pki ]] || grep -q '^[[:space:][]*profiles' "$CONFIG" || cat >>"$CONFIG" <<'END'
-
-# Your app owns users' names and pictures. Its back end sets them, or names come from an issuer's `name_claim`.
-[profiles]
-users_edit = []
-# The hosts that pictures may be on, such as "cdn.example.org".
-picture_hosts = []
-END
     [[ -d /var/lib/tertulia ]] || install -d -m 750 -o tertulia -g tertulia /var/lib/tertulia
 }
 

@@ -58,6 +58,11 @@ impl Container {
         jsonwebtoken::encode(&Header::default(), &claims, &key).expect("claims can be signed")
     }
 
+    /// The configuration that it has written for itself.
+    pub fn config_path(&self) -> PathBuf {
+        self.folder.join("container/cluster.toml")
+    }
+
     pub fn ws_url(&self) -> String {
         format!("ws://{}/v1/ws", self.address)
     }

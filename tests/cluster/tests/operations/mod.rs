@@ -3,6 +3,7 @@
 pub mod alerts;
 pub mod container;
 pub mod day;
+pub mod defaults;
 pub mod dev;
 pub mod import;
 pub mod joining;
