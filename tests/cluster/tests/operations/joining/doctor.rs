@@ -1,6 +1,8 @@
 //! `tertuliactl doctor`, and the checks before a store is added or slots move.
 
-use tertulia_test_support::fleet::STORE_ROLE;
+use std::{fs, process::Command};
+
+use tertulia_test_support::{binary, fleet::STORE_ROLE, succeeded};
 
 use super::{failure, founded};
 
@@ -54,4 +56,17 @@ async fn doctor_and_store_commands_report_all_missing_prerequisites_with_fixes()
     fleet.kill_redis();
     let found = failure(&fleet.try_ctl(&["doctor"]).await);
     assert!(found.starts_with("problem  Redis") && found.contains("fix: "), "{found}");
+}
+
+#[tokio::test]
+async fn a_dry_run_tries_a_store_that_only_the_shard_map_has() {
+    let fleet = founded(1, 1).await;
+    let (folder, seed) = (fleet.folder_of(0), fleet.hosts().ip(1).to_string());
+    let check = || {
+        let mut command = Command::new(binary("tertulia-server"));
+        command.current_dir(&folder).args(["--check", "--roles=node", "--join", &seed]).output().unwrap()
+    };
+    succeeded(&check());
+    fs::write(folder.join("secrets").join(STORE_ROLE), "wrong").unwrap();
+    assert!(failure(&check()).contains("store 1"));
 }
