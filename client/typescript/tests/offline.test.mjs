@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { asyncStorage, directConversationId, memoryStorage, webStorage } from "../src/index.js";
 import { ANA, BRUNO, ME } from "./support/events.mjs";
 import { Server, isOnline, textsOf, until } from "./support/server.mjs";
+import { localStorageLike } from "./support/storage.mjs";
 
 const ID = directConversationId(ANA, BRUNO);
 const NOWHERE = "http://127.0.0.1:1";
@@ -268,16 +269,7 @@ test("a cache that cannot be understood is asked for again", async (t) => {
 
 /** Storages as apps have them, over the same entries. */
 const STORAGES = {
-  "localStorage": (entries) =>
-    webStorage({
-      get length() {
-        return entries.size;
-      },
-      key: (index) => [...entries.keys()][index] ?? null,
-      getItem: (key) => entries.get(key) ?? null,
-      setItem: (key, value) => void entries.set(key, value),
-      removeItem: (key) => void entries.delete(key),
-    }),
+  "localStorage": (entries) => webStorage(localStorageLike(entries)),
   "AsyncStorage": (entries) => asyncStorageLike(entries),
   "AsyncStorage, wrapped": (entries) => asyncStorage(asyncStorageLike(entries)),
 };

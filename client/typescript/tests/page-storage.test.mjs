@@ -7,19 +7,12 @@ import { Client, memoryStorage } from "../src/index.js";
 import { asVisitor } from "../src/rooms/index.js";
 import { ANA, BRUNO, ME } from "./support/events.mjs";
 import { Server, isOnline, until } from "./support/server.mjs";
+import { localStorageLike } from "./support/storage.mjs";
 
 /** Gives this process a page's globals. With `localStorage`, that getter replaces the working one. */
 async function page(t, { document = {}, localStorage } = {}) {
   const entries = new Map();
-  const storage = {
-    get length() {
-      return entries.size;
-    },
-    key: (index) => [...entries.keys()][index] ?? null,
-    getItem: (key) => entries.get(key) ?? null,
-    setItem: (key, value) => void entries.set(key, value),
-    removeItem: (key) => void entries.delete(key),
-  };
+  const storage = localStorageLike(entries);
   globalThis.document = document;
   Object.defineProperty(globalThis, "localStorage", { configurable: true, get: localStorage ?? (() => storage) });
   const server = await new Server().listen();

@@ -7,3 +7,14 @@ export function storeOf(entries = new Map()) {
     throw error;
   });
 }
+
+/** A browser's `localStorage`, over a `Map`. */
+export const localStorageLike = (entries) => ({
+  get length() {
+    return entries.size;
+  },
+  key: (index) => [...entries.keys()][index] ?? null,
+  getItem: (key) => entries.get(key) ?? null,
+  setItem: (key, value) => void entries.set(key, value),
+  removeItem: (key) => void entries.delete(key),
+});

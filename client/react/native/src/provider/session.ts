@@ -36,7 +36,7 @@ export function modulesOf({ encryption, modules, photos, storage }: AnyProviderP
   return overridden({ ...defaultModules(name, photos), ...openDatabase }, modules);
 }
 
-/** Ends the attempts to invalidate the push token of a user who left while the cluster could not be told. */
+/** If a user goes away while the cluster is unreachable, the phone keeps trying to invalidate its push token. This stops that. */
 let stopInvalidating: Unsubscribe | undefined;
 
 /** If this fails, the chat does not open: it must not go on without encryption. */
