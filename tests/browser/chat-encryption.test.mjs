@@ -123,7 +123,10 @@ test("a file that was attached before encryption began is sent encrypted", async
     .getByTestId("file-input")
     .setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
   await page.getByTestId("upload").waitFor();
-  await bruno.write(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
+  await bruno.call("PATCH", `/v1/conversations/${message.conversation_id}/settings`, {
+    temp_id: "on",
+    change: { settings: { encryption_on: true } },
+  });
   await messageWith(page, "Hello").getByText("not encrypted").waitFor();
   await write(page, "With a file");
   await messageWith(page, "With a file").and(page.locator("[data-seq]")).getByText("a.txt").waitFor();
@@ -136,12 +139,10 @@ test("a file that was attached before encryption began is sent encrypted", async
 
 test("a message to somebody without a device waits, and can be edited and deleted meanwhile", async () => {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
-  const { message } = await bruno.write(ana, {
-    ciphertext: "c",
-    nonce: "n",
-    tag: "t",
-    key_version: "1",
-    algorithm: "x",
+  const { message } = await bruno.write(ana, "Hello");
+  await bruno.call("PATCH", `/v1/conversations/${message.conversation_id}/settings`, {
+    temp_id: "on",
+    change: { settings: { encryption_on: true } },
   });
   const page = await encryptingPage(browser, ana);
   await openConversation(page, "Bruno");

@@ -452,14 +452,28 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     page.errors = page.errors.filter((error) => !/status of 404/.test(error));
   });
 
+  test("whoever makes a group is told who was left out", async (context) => {
+    const { bruno, page } = await ofAnaAndBruno(context);
+    await bruno.call("PATCH", "/v1/profile", { who_adds_me: "nobody" });
+    await page.getByRole("button", { name: "New group" }).click();
+    await page.getByTestId("group-name").fill("Trip");
+    await page.getByTestId("group-member").fill("Bruno");
+    await page.getByRole("option", { name: /Bruno/ }).first().click();
+    await page.getByTestId("group-create").click();
+    await page.getByTestId("toast").getByText(/Bruno.* could not be added\. Send an invitation/).waitFor();
+  });
+
   test("an encrypted conversation is read-only, and what was typed for it stays in the browser", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context);
     await page
       .getByTestId("file-input")
       .setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
     await page.getByTestId("composer").fill("Half a thought");
-    await bruno.write(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
-    await bruno.write(ana, "And one in the open");
+    const { message } = await bruno.write(ana, "The last one in the open");
+await bruno.call("PATCH", `/v1/conversations/${message.conversation_id}/settings`, {
+    temp_id: "on",
+    change: { settings: { encryption_on: true } },
+  });
     await page.getByTestId("notice").getByText("end-to-end encrypted").waitFor();
     assert.deepEqual(
       [await page.getByTestId("composer").isVisible(), await page.getByTestId("upload").count()],

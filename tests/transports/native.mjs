@@ -61,8 +61,6 @@ async function folderStorage(folder) {
 }
 
 let client;
-/** A test that sends ciphertext mixes it with plain text. */
-let hasSentCiphertext = false;
 
 function conversationOf({ conversation_id: id, to }) {
   const conversation = to ? client.direct(to) : client.conversation(id);
@@ -91,7 +89,6 @@ const COMMANDS = {
     client = await Client.open({
       ...{ url, userId, token: () => token, platform: 'bot', version: '1.0', storage, WebSocket: Socket },
       fetch: (url, init) => (network.isCut || network.url ? Promise.reject(new Error('no network')) : fetch(url, init)),
-      allowPlaintext: () => hasSentCiphertext,
     });
     client.on('message', (event) => say({ event: 'message', data: event }));
     client.on('connection', (state) => say({ event: 'connection', data: state }));
@@ -102,7 +99,6 @@ const COMMANDS = {
     client.start();
   },
   send: async ({ id: _id, do: _do, to, conversation_id: conversationId, ...content }) => {
-    hasSentCiphertext ||= 'ciphertext' in content;
     return written(await client.send(conversationOf({ to, conversation_id: conversationId }), content));
   },
   edit: async (command) => written(await client.edit(conversationOf(command), eventOf(command), command.content)),

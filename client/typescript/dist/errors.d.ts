@@ -15,8 +15,8 @@ export class CommandError extends Error {
     retryAfterMs: number | undefined;
     /** With `forbidden`, if moderation stopped the command. */
     moderation: import("./schemas.generated.js").Moderation | undefined;
-    /** @type {"file_type" | "too_large" | undefined} With `bad_request`, if the cluster does not allow a file. */
-    detail: "file_type" | "too_large" | undefined;
+    /** @type {"file_type" | "too_large" | "people_per_day" | undefined} The rule for files, or the daily limit, that refused it. */
+    detail: "file_type" | "too_large" | "people_per_day" | undefined;
 }
 /** There is no room in the outbox: nothing was written. */
 export class OutboxFull extends Error {

@@ -13,7 +13,7 @@ export class CommandError extends Error {
     this.retryAfterMs = retryAfterMs;
     /** With `forbidden`, if moderation stopped the command. */
     this.moderation = moderation;
-    /** @type {"file_type" | "too_large" | undefined} With `bad_request`, if the cluster does not allow a file. */
+    /** @type {"file_type" | "too_large" | "people_per_day" | undefined} The rule for files, or the daily limit, that refused it. */
     this.detail = undefined;
   }
 }

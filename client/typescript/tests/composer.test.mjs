@@ -148,7 +148,7 @@ test("a draft is not stored if the encryption plug-in refuses it", async (t) => 
 test("text that was typed before the conversation became encrypted stays on the device", async (t) => {
   const { server, client, field, open } = await writing(t);
   field.now.setText("secret");
-  server.commit(server.conversation(DIRECT), ANA, { ciphertext: "c" });
+  server.commit(server.conversation(DIRECT), ANA, { kind: "updated", settings: { seq: 9, encryption_on: true } });
   await client.request("ping");
   assert.deepEqual([await field.now.send(), field.now.error?.code, field.now.text], [false, "encrypted", "secret"]);
   const chat = conversationView(client, DIRECT).getSnapshot();

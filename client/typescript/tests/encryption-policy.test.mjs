@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { conversationView, lineText, turnOnEncryption } from "../src/views/index.js";
-import { DIRECT, stage } from "./support/app.mjs";
+import { DIRECT, refusal, stage } from "./support/app.mjs";
 import { ANA, CONVERSATION as GROUP, ME, row } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
@@ -83,15 +83,42 @@ test("a line in the chat says who turned encryption on", async (t) => {
   assert.equal(client.needsEncryption(conversation), true);
 });
 
-test("the policy `never` allows plain text after another member's ciphertext, but not after the user's", async (t) => {
-  const needs = async (policy, sender) => {
-    const { client, conversation } = await direct(t, policy, [sender, SEALED]);
+test("`encryption_on` counts unless the policy is `never`", async (t) => {
+  const needs = async (policy) => {
+    const update = { kind: "updated", settings: { seq: 1, encryption_on: true } };
+    const { client, conversation } = await direct(t, policy, [ANA, update]);
     return client.needsEncryption(conversation);
   };
-  assert.deepEqual(
-    [await needs(undefined, ANA), await needs("never", ANA), await needs("never", ME)],
-    [true, false, true],
-  );
+  assert.deepEqual([await needs(undefined), await needs("allowed"), await needs("never")], [true, true, false]);
+});
+
+/** Sends two messages from a device that encrypts, and resolves with the commands that the server has got. */
+async function sentByEncrypting(t, { policy = "allowed", exists = true, refuses = false }) {
+  const { answers, connect, open, server } = await stage(t, { encryption: policy });
+  if (exists) server.write(ANA, ME, "one");
+  if (refuses) answers["conversation:update"] = () => refusal("forbidden");
+  const client = await connect(await open({ encryption: Object.assign(fakeEncryption(), { isOn: true }) }));
+  await until("the list", () => client.isCaughtUp);
+  const conversation = client.direct(ANA);
+  client.show(conversation);
+  await Promise.all([client.send(conversation, SEALED), client.send(conversation, SEALED)]);
+  await until("an empty outbox", () => client.unsent.length === 0);
+  const commands = server.heard.filter((it) => it.data?.temp_id);
+  return commands.map(({ data }) => (data.change?.settings.encryption_on ? "on" : "message"));
+}
+
+test("a device that encrypts sets `encryption_on` once, as early as the conversation exists", async (t) => {
+  assert.deepEqual(await sentByEncrypting(t, {}), ["on", "message", "message"]);
+  assert.deepEqual(await sentByEncrypting(t, { exists: false }), ["message", "on", "message"]);
+  assert.deepEqual(await sentByEncrypting(t, { refuses: true }), ["on", "message", "message"]);
+  for (const policy of ["never", "required"])
+    assert.deepEqual(await sentByEncrypting(t, { policy }), ["message", "message"]);
+});
+
+test("a group's device that encrypts cannot write only if its user cannot set `encryption_on`", async (t) => {
+  const { encryption, offers } = await group(t, "allowed");
+  encryption.isOn = true;
+  assert.deepEqual([offers("admin").isEncryptionRefused, offers("member").isEncryptionRefused], [false, true]);
 });
 
 test("a client without encryption sends nothing in a cluster that requires it", async (t) => {

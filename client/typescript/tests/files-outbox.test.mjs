@@ -230,7 +230,7 @@ test("no unencrypted file is uploaded for an encrypted conversation", async (t) 
   await until("the text", () => newest(client));
   await client.stop();
   const item = await send(client, photo("one"));
-  commit({ ciphertext: "c" });
+  commit({ kind: "updated", settings: { seq: 2, encryption_on: true } });
   commit({ content: "plain again" });
   await connect(client);
   assert.equal(await failure(item), "encrypted");

@@ -3,21 +3,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { memoryStorage } from "../src/index.js";
 import { conversationView } from "../src/views/index.js";
-import { DIRECT, directRow, ok, refusal, stage } from "./support/app.mjs";
+import { DIRECT, ok, refusal, stage } from "./support/app.mjs";
 import { ANA, BRUNO, ME, message } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
 const SEALED = { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "a" };
+const ON = { kind: "updated", changed: ["encryption_on"] };
 const REFUSED = { code: "encrypted", retryable: false };
 const plain = (count) => Array.from({ length: count }, (_, n) => ({ content: `text ${n}` }));
 
 /** A chat in which Ana has written `events`. */
 async function chat(t, ...events) {
-  const parts = await stage(t);
+  const parts = await stage(t, { encryption: "allowed" });
   const { server, answers, open, connect } = parts;
   const log = server.conversation(DIRECT, [ME, ANA]);
-  const commit = (fields, sender = ANA) => server.commit(log, sender, fields);
+  const commit = (fields, sender = ANA) => {
+    const settings = fields === ON && { settings: { seq: log.events.length + 1, encryption_on: true } };
+    return server.commit(log, sender, { ...fields, ...settings });
+  };
   for (const fields of events) commit(fields);
   let version = 0;
   answers["conversation:keep"] = ({ change }) => ok({ kept: { ...change, version: ++version } });
@@ -56,7 +61,7 @@ async function* chunks(...parts) {
 }
 
 test("every write of plain text is refused, also if the newest message is plain", async (t) => {
-  const { show, commit, hasLeaked } = await chat(t, SEALED);
+  const { show, commit, hasLeaked } = await chat(t, ON);
   const own = commit({ content: "mine" }, ME);
   const { client, conversation } = await show();
   const attachments = [{ key: "k", name: "secret.png", content_type: "image/png", size_bytes: 1 }];
@@ -78,7 +83,7 @@ test("every write of plain text is refused, also if the newest message is plain"
 });
 
 test("an encrypted chat still sends ciphertext, reactions and settings, but no draft", async (t) => {
-  const { show, commit, server } = await chat(t, SEALED);
+  const { show, commit, server } = await chat(t, ON);
   const own = commit(SEALED, ME);
   const { client, conversation } = await show();
   assert.equal(await outcome(await client.send(conversation, SEALED)), "sent");
@@ -91,7 +96,7 @@ test("an encrypted chat still sends ciphertext, reactions and settings, but no d
 });
 
 test("an encrypted chat's draft stays on the device, across a restart, until it is emptied", async (t) => {
-  const { show, open, stored, hasLeaked } = await chat(t, SEALED);
+  const { show, open, stored, hasLeaked } = await chat(t, ON);
   const { client, conversation } = await show();
   await client.keep(conversation, { draft: "secret" });
   await flushed(conversation);
@@ -108,13 +113,12 @@ test("an encrypted chat's draft stays on the device, across a restart, until it 
 });
 
 test("deleting the conversation removes its draft, and wiping removes the rest", async (t) => {
-  const { show, commit, stored } = await chat(t, SEALED);
+  const { show, commit, stored } = await chat(t, ON);
   const { client, conversation } = await show();
   await client.keep(conversation, { draft: "secret" });
   await flushed(conversation);
   commit({ kind: "left", deleted: true });
   await until("the draft is gone", () => conversation.isDeleted && !stored().includes("secret"));
-  assert.equal(client.needsEncryption(client.direct(ANA)), true, "if the pair meets again");
   await client.wipe();
   assert.equal(stored(), "[]");
 });
@@ -123,7 +127,7 @@ for (const [where, later] of [
   ["is the newest", 0],
   ["is among many plain ones", 150],
 ]) {
-  test(`what was written offline stays on the device if a missed encrypted message ${where}`, async (t) => {
+  test(`what was written offline stays on the device if a missed setting ${where}`, async (t) => {
     const { show, commit, open, connect, answers, hasLeaked } = await chat(t, ...plain(1));
     const own = commit({ content: "mine" }, ME);
     const before = await show();
@@ -131,8 +135,8 @@ for (const [where, later] of [
     await before.client.send(before.conversation, "secret message");
     await before.client.edit(before.conversation, own, "secret edit");
     await before.client.keep(before.conversation, { draft: "secret draft" });
-    for (const fields of [...plain(later), SEALED, ...plain(later)]) commit(fields);
-    // The list never arrives, so the client can detect encryption only by fetching events.
+    for (const fields of [...plain(later), ON, ...plain(later)]) commit(fields);
+    // The list never arrives, so the client can detect encryption only by asking for the settings.
     answers.sync = () => null;
 
     const client = await connect(await open());
@@ -153,51 +157,28 @@ for (const [where, later] of [
   });
 }
 
-const firstWrites = {
-  send: async (client, to) => assert.equal(await outcome(await client.send(to, "secret")), "encrypted"),
-  draft: (client, to) => client.keep(to, { draft: "secret" }).then(() => flushed(to)),
-  schedule: (client, to) => assert.rejects(client.schedule.set(to, "secret", Date.now() + 60_000), REFUSED),
-  stream(client, to) {
-    const learned = () => until("it is known", () => client.needsEncryption(to));
-    return assert.rejects(client.streams.write(to, chunks("secret", learned, "more")), REFUSED);
-  },
-};
-for (const [name, write] of Object.entries(firstWrites)) {
-  test(`a ${name} first checks unloaded history for ciphertext`, async (t) => {
-    const { show, hasLeaked } = await chat(t, SEALED, ...plain(199));
-    const { client, conversation } = await show();
-    assert.equal(client.needsEncryption(conversation), false);
-    await write(client, conversation);
-    assert.deepEqual([client.needsEncryption(conversation), hasLeaked()], [true, false]);
-  });
-}
-
-test("a plain conversation is checked once, and only its newest 200 events", async (t) => {
-  const { show, server } = await chat(t, SEALED, ...plain(200));
-  const requestsOf = async ({ client, conversation }) => {
-    await client.request("ping");
-    server.heard.length = 0;
-    for (const text of ["one", "two"]) assert.equal(await outcome(await client.send(conversation, text)), "sent");
-    await client.stop();
-    return server.heardOf("history").length;
-  };
-  assert.deepEqual([await requestsOf(await show()), await requestsOf(await show())], [1, 0]);
+test("ciphertext does not shut a conversation, also not one that an earlier release has marked", async (t) => {
+  const { show, commit } = await chat(t, SEALED);
+  commit(SEALED, ME);
+  const marks = ["", ".always"].map((end) => [`tertulia.encrypted.${ME}.${DIRECT}${end}`, "1"]);
+  const { client, conversation } = await show({ storage: memoryStorage(new Map(marks)) });
+  for (const it of [SEALED, "open"]) assert.equal(await outcome(await client.send(conversation, it)), "sent");
+  assert.equal(client.needsEncryption(conversation), false);
 });
 
-test("nothing is sent if the history cannot be read", async (t) => {
-  const { show, answers, hasLeaked } = await chat(t, ...plain(100));
-  const { client, conversation } = await show();
-  answers.history = () => refusal("internal");
-  await client.keep(conversation, { draft: "secret" });
-  assert.equal(await outcome(await client.send(conversation, "secret")), "internal");
-  await flushed(conversation);
-  assert.deepEqual([conversation.kept.draft, hasLeaked()], ["secret", false]);
+test("nothing is sent while neither the list nor the settings can be read", async (t) => {
+  const { open, connect, answers, hasLeaked } = await chat(t, ...plain(1));
+  answers.sync = () => null;
+  answers["conversation:get"] = () => refusal("internal");
+  const client = await connect(await open());
+  assert.equal(await outcome(await client.send(client.direct(ANA), "secret")), "internal");
+  assert.equal(hasLeaked(), false);
 });
 
 test("a message that the server deferred is not retried once encryption has begun", async (t) => {
   const { show, commit, answers, server } = await chat(t, ...plain(1));
   const { client, conversation } = await show();
-  answers["dm:send"] = () => (commit(SEALED), { error: { code: "unavailable", retry_after_ms: 1 } });
+  answers["dm:send"] = () => (commit(ON), { error: { code: "unavailable", retry_after_ms: 1 } });
   assert.equal(await outcome(await client.send(conversation, "hello")), "encrypted");
   assert.equal(server.heardOf("dm:send").length, 1);
 });
@@ -207,7 +188,7 @@ test("a stream is cancelled when encryption begins", async (t) => {
   const { client, conversation } = await show();
   const begin = async () => {
     await until("a delta", () => server.heardOf("stream:append").length > 0);
-    commit(SEALED);
+    commit(ON);
     await client.request("ping");
   };
   const twoIntervals = () => new Promise((resolve) => setTimeout(resolve, 200));
@@ -216,56 +197,10 @@ test("a stream is cancelled when encryption begins", async (t) => {
   assert.deepEqual([server.heardOf("stream:cancel").length, hasLeaked()], [1, false]);
 });
 
-test("a conversation stays encrypted after its ciphertext is deleted, and without a cache or a network", async (t) => {
-  const { show, commit, open } = await chat(t);
-  const { id, seq } = commit(SEALED);
-  const { client, conversation } = await show();
-  commit({ kind: "delete", message_id: id, message_seq: seq });
-  await until("the deletion", () => conversation.log.find(id).deleted_at_ms);
-  await client.stop();
-  const next = await open({ cache: null });
-  await assert.rejects(next.send(next.direct(ANA), "secret"), REFUSED);
-});
-
-test("ciphertext in a preview or in an edited message also marks the conversation as encrypted", async (t) => {
-  const { open, connect, setRows } = await chat(t);
-  const preview = { last_message: message(1, SEALED), unread_visible: 0, unread_mentions: 0 };
-  setRows(directRow({ preview }));
-  const client = await connect(await open());
-  await until("the list", () => client.isCaughtUp);
-  assert.equal(client.needsEncryption(client.direct(ANA)), true);
-  await assert.rejects(client.edit(client.direct(BRUNO), message(1, SEALED), "secret"), REFUSED);
-});
-
-for (const allowPlaintext of [true, ({ peerId }) => peerId === ANA]) {
-  test(`with a ${typeof allowPlaintext} as allowPlaintext, an app mixes plain text and ciphertext`, async (t) => {
-    const { show, server } = await chat(t, SEALED, ...plain(100));
-    const { client, conversation } = await show({ allowPlaintext });
-    server.heard.length = 0;
-    for (const it of [SEALED, "open"]) assert.equal(await outcome(await client.send(conversation, it)), "sent");
-    await client.keep(conversation, { draft: "open" });
-    await flushed(conversation);
-    assert.deepEqual(
-      [server.heardOf("conversation:keep")[0].data.change.draft, server.heardOf("history")],
-      ["open", []],
-    );
-    await outcome(await client.send(client.direct(BRUNO), SEALED));
-    assert.equal(client.needsEncryption(client.direct(BRUNO)), allowPlaintext !== true);
-  });
-}
-
-test("ciphertext does not make a large group read-only", async (t) => {
-  const { show } = await chat(t, SEALED);
-  const { client, conversation } = await show();
-  assert.equal(client.needsEncryption(conversation), true);
-  conversation.kind = "large_group";
-  assert.equal(await outcome(await client.send(conversation, "open")), "sent");
-});
-
 test("an encryption plug-in handles the messages, and a draft written offline stays on the device", async (t) => {
   const { show, commit, connect, server, hasLeaked } = await chat(t, ...plain(1));
   const hook = {
-    mayStream: ({ log }) => !log.events.some((it) => it.ciphertext),
+    mayStream: ({ settings }) => !settings.encryption_on,
     writing: (conversation, _, data) => (hook.mayStream(conversation) ? data : { ...data, encrypts: true }),
     sending: async ({ data: { to, temp_id } }) => ({ to, temp_id, ...SEALED }),
     touched() {},
@@ -273,7 +208,7 @@ test("an encryption plug-in handles the messages, and a draft written offline st
   const { client, conversation } = await show({ encryption: { attach: () => hook } });
   await client.stop();
   await client.keep(conversation, { draft: "secret" });
-  commit(SEALED);
+  commit(ON);
   await connect(client);
   await flushed(conversation);
   await until("the message", () => conversation.log.lastSeq === 2);
@@ -285,9 +220,9 @@ test("an encryption plug-in handles the messages, and a draft written offline st
   );
 });
 
-test("the setting `encrypted` blocks plain text before any ciphertext, even with `allowPlaintext`", async (t) => {
+test("the setting `encrypted` blocks plain text before any ciphertext", async (t) => {
   const { show, hasLeaked } = await chat(t, { kind: "updated", settings: { seq: 1, encrypted: true } });
-  const { client, conversation } = await show({ allowPlaintext: true });
+  const { client, conversation } = await show();
   await assert.rejects(client.send(conversation, "secret"), REFUSED);
   await client.keep(conversation, { draft: "secret" });
   await flushed(conversation);

@@ -144,12 +144,13 @@ export class PortableEncryption {
   }
 
   /**
-   * Applies at once to what is written from now on, and resolves once it is stored.
+   * Applies at once to what is written from now on, and resolves once it is stored. The client sets `encryption_on` with the
+   * next message. Encryption cannot be turned off where the server refuses plain text.
    * @param {Conversation} conversation
    * @param {boolean} isOn
    */
-  async setEncrypted({ id, log }, isOn) {
-    await this.#switches.set(id, { isOn, plainSeq: log.knownSeq });
+  async setEncrypted({ id }, isOn) {
+    await this.#switches.set(id, { isOn });
     this.#attached?.chores.wake();
     this.#attached?.shared.host.changed();
   }

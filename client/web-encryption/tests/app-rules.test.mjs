@@ -49,22 +49,17 @@ test("clearing a conversation drops decrypted text, and deleting it also drops u
   stage.server.intercept = (type) => (type === "dm:send" ? null : undefined);
   await ana.client.send(conversation, "unsent", { tempId: "unsent" });
   await eventually("the ciphertext", () => ana.profile.records.get("sealed").includes("unsent"));
-  stage.server.push(ANA, "conversation:changed", { event: { ...held.events[0], seq: 3, kind: "left", deleted: true } });
+  stage.server.push(ANA, "conversation:changed", { event: { ...held.events[0], seq: 9, kind: "left", deleted: true } });
   await eventually("it to go", () => ana.profile.records.get("sealed") === "[]");
   assert.deepEqual([stateAt(ana), ana.client.outgoing(conversation)], ["waiting", []]);
 });
 
-test("an encrypted message in a conversation's preview turns encryption on", async (t) => {
-  const { ana, other: bea } = await begun(t, BEA, { alwaysEncrypt: false });
-  await bea.client.stop();
-  const message = await ana.say(KEYED, "secret");
-  const conversation = bea.client.conversation(KEYED);
-  assert.equal(bea.encryption.isEncrypted(conversation), false);
-  conversation.summary = { readSeq: 0, lastSeq: 2, gone: 0, mentions: 0, message };
-  assert.deepEqual(
-    [bea.encryption.isEncrypted(conversation), bea.client.preview(conversation).decryptState],
-    [true, "waiting"],
-  );
+test("another member's ciphertext does not turn encryption on", async (t) => {
+  const { stage, ana, other: bea } = await begun(t, BEA, { alwaysEncrypt: false });
+  stage.server.intercept = (type) =>
+    type === "conversation:update" ? { error: { code: "forbidden", retryable: false } } : undefined;
+  assert.equal(await bea.read(await ana.say(KEYED, "secret")), "secret");
+  assert.equal(bea.encryption.isEncrypted(bea.client.conversation(KEYED)), false);
 });
 
 test("an encrypted stream sends no deltas, and received deltas are marked as not encrypted", async (t) => {

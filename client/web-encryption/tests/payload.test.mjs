@@ -66,7 +66,10 @@ test("a payload survives a forward to a plain conversation, and from there to an
 test("the server sees nothing of a shared location, and only the voting rules of a poll", async (t) => {
   const stage = await Stage.open(t);
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
-  const newestRow = () => messagesView(bea.client, bea.with(ana).id).getSnapshot().items.at(-1);
+  const newestRow = () =>
+    messagesView(bea.client, bea.with(ana).id)
+      .getSnapshot()
+      .items.findLast((it) => it.type === "message");
   await ana.say(bea, placeMessage({ name: "secret gate" }));
   await eventually("the place", () => newestRow()?.place?.name === "secret gate");
   await ana.say(bea, pollMessage({ question: "secret?", options: ["a", "b"], multiple: true }));

@@ -95,6 +95,9 @@ test("only the user's own restored session turns encryption on in a group", asyn
   const groups = [stage.group("ana", "bea"), stage.group("ana", "bea")];
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
   const key = await bea.encryption.createBackup();
+  const { intercept } = stage.server;
+  stage.server.intercept = (type, ...rest) =>
+    type === "conversation:update" ? { error: { code: "forbidden", retryable: false } } : intercept(type, ...rest);
   await Promise.all([ana.say(groups[0], "hidden"), bea.say(groups[1], "hidden")]);
   await eventually("the entries", () => stage.backups.get("bea").entries.size === 2);
   for (const id of groups) delete stage.server.conversations.get(id).events.at(-1).ciphertext;

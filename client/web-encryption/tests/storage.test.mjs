@@ -10,6 +10,7 @@ import { Profile } from "./support/store.mjs";
 
 test("tabs that open and write at once are one device, and use no index twice", async (t) => {
   const [stage, profile] = [await Stage.open(t), new Profile()];
+  stage.server.welcome = { encryption: "required" };
   const [bea, ...tabs] = await Promise.all([stage.app("bea"), ...[1, 2, 3].map(() => stage.app("ana", { profile }))]);
   assert.deepEqual([stage.devices.size, stage.devices.get(tabs[0].id).oneTime.length], [2, 50]);
   const texts = Array.from({ length: 9 }, (_, number) => `text ${number}`);
@@ -25,6 +26,7 @@ test("tabs that open and write at once are one device, and use no index twice", 
 
 test("nothing is sent before its ratchet step is stored, and a retry after a reload sends the same bytes", async (t) => {
   const [stage, storage] = [await Stage.open(t), memoryStorage()];
+  stage.server.welcome = { encryption: "required" };
   const [ana, bea] = [await stage.app("ana", { storage }), await stage.app("bea")];
   await ana.say(bea, "first");
   ana.profile.writeError = new Error("the disk is full");
@@ -100,7 +102,7 @@ test("the text of a message that is deleted or disappears is dropped from memory
   const timer = { after_s: 2, from: "sending" };
   const timed = await ana.say(bea, { content: "timed", timer });
   for (const app of [ana, bea]) for (const event of [kept, deleted, timed]) await app.read(event);
-  stage.server.commit(stage.direct(ana, bea), "ana", { kind: "delete", message_id: deleted.id, message_seq: 2 });
+  stage.server.commit(stage.direct(ana, bea), "ana", { kind: "delete", message_id: deleted.id, message_seq: deleted.seq });
   for (const { client, encryption } of [ana, bea]) {
     const { log } = client.conversation(kept.conversation_id);
     await eventually("both to go", () => [deleted, timed].every(({ id }) => log.find(id).deleted_at_ms));

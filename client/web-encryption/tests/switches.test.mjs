@@ -7,27 +7,21 @@ import { Switches } from "../src/client/switches.js";
 
 const switches = () => new Switches({ listen() {}, tell() {}, write: async () => {} }, assert.ifError);
 
-const chat = (encryptionPolicy, settings = {}, events = []) => ({
-  id: "chat",
-  log: { events },
-  settings: { seq: 2, ...settings },
-  encryptionPolicy,
-  acceptsCiphertext: encryptionPolicy !== "never",
+const chat = (refusesPlaintext, settings = {}) => ({ id: "chat", settings, refusesPlaintext });
+
+test("`encryption_on` turns encryption on, and only the user turns it off, where plain text is allowed", async () => {
+  const it = switches();
+  assert.equal(it.isOn(chat(false, { encryption_on: true })), false);
+  assert.equal(it.isOn(chat(true, { encryption_on: true })), true);
+  assert.equal(it.isOn(chat(false)), true);
+  await it.set("chat", { isOn: false });
+  assert.equal(it.isOn(chat(false, { encryption_on: true })), false);
+  assert.equal(it.isOn(chat(true, { encryption_on: true })), true);
 });
 
-test("`encryption_on` turns encryption on, and only the user turns it off", async () => {
+test("encryption required by the cluster's policy stays on once this device has encrypted", async () => {
   const it = switches();
-  assert.equal(it.isOn(chat("never", { encryption_on: true })), false);
-  assert.equal(it.isOn(chat("allowed", { encryption_on: true })), true);
-  assert.equal(it.isOn(chat("never")), true);
-  await it.set("chat", { isOn: false, plainSeq: 5 });
-  assert.equal(it.isOn(chat("never", { encryption_on: true, seq: 6 }, [{ seq: 5, ciphertext: "c" }])), false);
-  assert.equal(it.isOn(chat("allowed", { encryption_on: true })), false);
-});
-
-test("encryption required by the cluster's policy stays on once a message was encrypted", () => {
-  const it = switches();
-  assert.deepEqual([it.isOn(chat("required")), it.isOn(chat("never"))], [true, false]);
-  assert.equal(it.isOn(chat("required", {}, [{ seq: 3, ciphertext: "c" }])), true);
-  assert.equal(it.isOn(chat("never")), true);
+  assert.deepEqual([it.isOn(chat(true)), it.isOn(chat(false))], [true, false]);
+  await it.keepOn("chat");
+  assert.equal(it.isOn(chat(false)), true);
 });

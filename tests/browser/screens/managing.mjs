@@ -22,7 +22,8 @@ export const scenes = {
     await phone.goOffline();
     await phone.write("Yes, please");
     await phone.type("Mine is 4711");
-    await lucia.say(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
+    await lucia.client.update(lucia.client.direct(ana.id), { settings: { encryption_on: true } });
+    await until(() => lucia.client.unsent.length === 0);
     await phone.goOnline();
     for (const text of ["This chat is end-to-end encrypted", "Not sent", "Mine is 4711"]) await phone.shows(text);
     assert.equal(await phone.role("textbox").count(), 0);
@@ -169,6 +170,10 @@ export const scenes = {
     await phone.see("settings");
     await phone.role("checkbox", "Show when I am online").click();
     await phone.page.getByRole("checkbox", { checked: false }).waitFor();
+    await phone.tap(/^Who may add me/);
+    await phone.see("who-adds-me");
+    await phone.tap("Nobody");
+    await phone.button(/^Who may add me.*Nobody/).waitFor();
     await phone.tap("Sign out", "Sign out");
     await phone.page.waitForFunction(() => document.title === "Sign in");
   },

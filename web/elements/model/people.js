@@ -1,8 +1,9 @@
-// Suggests people. Only users who exist are suggested, so a typing error never becomes a person.
+// Suggests people. `find` gives only users who exist, so a typing error never becomes a person.
 
 import { fold, matches } from "../tertulia-client/text/index.js";
 
 const SUGGESTIONS_MAX = 8;
+const ID_BYTES_MAX = 128;
 
 const wordsOf = (/** @type {string} */ text) => fold(text).match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
 
@@ -40,6 +41,15 @@ export class People {
     const people = new Map([...this.#known(typed), ...found].map((user) => [user.user_id, user]));
     const isExact = (/** @type {Profile} */ user) => Number(isNamed(user, typed));
     return [...people.values()].sort((a, b) => isExact(b) - isExact(a)).slice(0, SUGGESTIONS_MAX);
+  }
+
+  /**
+   * The user with this id, who may not exist. An app's directory leaves nobody to guess.
+   * @returns {Profile[]}
+   */
+  byId(/** @type {string} */ typed) {
+    const isId = /^[^\s\p{C}]+$/u.test(typed) && new TextEncoder().encode(typed).length <= ID_BYTES_MAX;
+    return isId && !this.#options.findPeople ? [{ user_id: typed }] : [];
   }
 
   #known(/** @type {string} */ typed) {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 
 import { loginOf } from "../../chat/accounts.js";
 import { hashOf, routeOf } from "../../chat/route.js";
-import { isNamed } from "../model/people.js";
+import { People, isNamed } from "../model/people.js";
 import { fullTitleOf } from "../words/names.js";
 import { vendored } from "../../vendor.mjs";
 
@@ -60,4 +60,10 @@ test("the vendored files are what the locked packages give", () => {
   for (const [name, text] of Object.entries(vendored())) {
     assert.ok(readFileSync(new URL(`../${name}`, import.meta.url), "utf8") === text, `${name}: run npm run vendor`);
   }
+});
+
+test("a stranger can be written to by id, unless the app has a directory", () => {
+  const byId = (options, typed) => new People({}, options).byId(typed);
+  assert.deepEqual(byId({}, "ana@example.org"), [{ user_id: "ana@example.org" }]);
+  assert.deepEqual([byId({}, "two words"), byId({ findPeople() {} }, "ana")], [[], []]);
 });

@@ -127,17 +127,24 @@ class Palette {
   async #findPeople(found, text) {
     const { client, people } = this.#app;
     const listed = new Set(this.#conversations().map(({ peerId, settings }) => !settings.key && peerId));
-    const users = (await people.find(text)).filter(
+    const known = await people.find(text);
+    // The cluster does not say whether a stranger exists.
+    const typed = known.length === 0 && !this.#mode.choose ? people.byId(text) : [];
+    const users = [...known, ...typed].filter(
       ({ user_id: id }) => !listed.has(id) && (this.#mode.choose?.allows(client.direct(id)) ?? true),
     );
     found.people = users.map((user) => ({
       key: user.user_id,
       group: t.web.people,
-      content: personContent(client, user, users),
+      content: personContent(
+        client,
+        typed.length > 0 ? { ...user, name: format(t.web.writeToId, { id: text }) } : user,
+        users,
+      ),
       choose: () => this.#open(client.direct(user.user_id)),
     }));
     // Enter came before the answer. It stands for a choice only if there is no other; to forward, only for the whole name.
-    const isClear = users.length === 1 && (!this.#mode.choose || isNamed(users[0], text));
+    const isClear = users.length === 1 && typed.length === 0 && (!this.#mode.choose || isNamed(users[0], text));
     if (found === this.#found && this.#dialog.open && found.choosesOnlyOne && isClear) found.people[0].choose();
   }
 

@@ -4,7 +4,7 @@ import { canNotify } from "../model/notifications.js";
 import { preferences } from "../model/preferences.js";
 import { provider } from "../model/provider.js";
 import { offersEncryption } from "../model/session.js";
-import { keysView, mayEditProfile, profileErrorText, saveProfile } from "../tertulia-client/views/index.js";
+import { keysView, mayEditProfile, profileErrorText, saveProfile, whoAddsMe } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
@@ -45,11 +45,10 @@ function profileSection(/** @type {Client} */ client) {
   const error = errorLine();
   const name = nameInput("profile-name");
   const shares = toggle(true, (checked) => save({ shares_presence: checked }));
-  const adders = { everybody: t.web.everybody, contacts: t.web.contacts, nobody: t.web.nobody };
-  const whoAdds = select(adders, "everybody", (who) => save({ who_adds_me: who }));
+  const whoAdds = select(t.whoAdds, whoAddsMe(client), (who) => save({ who_adds_me: who }));
   const showSaved = () => {
     shares.checked = client.user.shares_presence !== false;
-    whoAdds.value = client.user.who_adds_me ?? "everybody";
+    whoAdds.value = whoAddsMe(client);
   };
   /** Resolves with whether the server took it. */
   const save = async (/** @type {Omit<Profile, "user_id">} */ change) => {
@@ -81,7 +80,7 @@ function profileSection(/** @type {Client} */ client) {
         )
       : lockedName(client),
     setting(t.sharesPresence, shares),
-    setting(t.web.whoAddsMe, whoAdds),
+    setting(t.whoAddsMe, whoAdds),
     error,
   );
 }

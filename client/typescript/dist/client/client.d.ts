@@ -124,7 +124,7 @@ export class Client extends ClientBase {
     profileOf(userId: string | number): import("../schemas.generated.js").Profile | undefined;
     /** Whether an event is the user's own, also one of an account that was merged into theirs. */
     isMine(event: Pick<import("../protocol.js").Event, "sender_id">): boolean;
-    /** A user's name that was come by in another way. */
+    /** A user's name and picture from the app, shown while the server gives none, as for a stranger. */
     met(profile: Profile): void;
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
     show(conversation: Conversation | null): void;
@@ -258,7 +258,7 @@ export class Client extends ClientBase {
     /** A new `temp_id`: for what is encrypted with it before it is sent. */
     newTempId(): string;
     /**
-     * Rejects with `encrypted` if the server must not see the conversation's content. It fetches recent events if necessary.
+     * Rejects with `encrypted` if the server must not see the conversation's content. It fetches the settings if necessary.
      * For what the app sends by itself, such as an upload.
      */
     checkPlaintext(conversation: Conversation): Promise<void>;

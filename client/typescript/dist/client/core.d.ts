@@ -114,6 +114,13 @@ export class Core {
      * @param {import("../files/types.js").Upload[]} [uploads]
      */
     add(conversation: Conversation, type: string, data: object, tempId?: string, message?: Event, uploads?: import("../files/types.js").Upload[]): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * Calls `add`, which puts a command into the outbox. With a message that this device encrypts, `encryption_on` is set.
+     * @param {Conversation} conversation
+     * @param {string} type
+     * @param {() => import("./outbox.js").Outgoing} add
+     */
+    queue(conversation: Conversation, type: string, add: () => import("./outbox.js").Outgoing): import("./outbox.js").Outgoing;
     /** Something of it is in the outbox now. */
     begin(conversation: Conversation): void;
     learnUser(user: Profile): void;

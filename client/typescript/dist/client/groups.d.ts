@@ -8,11 +8,13 @@
  * @property {(id: string) => Conversation} ensure makes a conversation known
  * @property {(conversation: Conversation, type: string, data: object) => Promise<import("./outbox.js").Outgoing>} add
  */
+/** The commands that add others, who may be left out. */
+export const ADDITIONS: string[];
 export class Groups {
     /** @param {GroupsParts} parts */
     constructor(parts: GroupsParts);
     /**
-     * It can be written to at once, offline too: what is sent to it waits for it.
+     * It can be written to at once, offline too: what is sent to it waits for it. The event `leftOut` names those who do not get in.
      * @param {string} name
      * @param {(string | number)[]} userIds of the others
      * @param {import("../protocol.js").ConversationChange["settings"]} [settings]
@@ -24,6 +26,7 @@ export class Groups {
      */
     rename(conversation: Conversation, name: string): Promise<import("./outbox.js").Outgoing>;
     /**
+     * Once the server has answered, the result has `leftOut`. It fails with `forbidden` if all are left out.
      * @param {Conversation} conversation
      * @param {(string | number)[]} userIds
      */

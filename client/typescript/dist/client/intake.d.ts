@@ -53,6 +53,7 @@ export type IntakeParts = {
      * handles it as a push
      */
     took: (event: Event) => void;
+    committed: (item: import("./outbox.js").Outgoing, event: Event) => void;
     /**
      * whether previews come apart from `sync`
      */

@@ -30,7 +30,7 @@ export class Names {
     wipe(): void;
     /** Something came from a user: if nobody knew a name before, now somebody may. */
     heardFrom(userId: string): void;
-    /** The user's name has changed. */
+    /** Fetches a profile whole, because it has changed or the server now shows more of it. */
     renew(userId: string): void;
     welcomed(): void;
     /** Resolves once the profiles that are wanted now are answered, or cannot be. */

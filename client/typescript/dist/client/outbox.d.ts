@@ -25,9 +25,9 @@ export class Outbox {
      * @param {string} [tempId] where it must be known before, for what was encrypted with it
      * @param {number} [afterSeq]
      * @param {Outgoing["uploads"]} [uploads]
-     * @param {Pick<Outgoing, "fromAudience" | "poll">} [origin]
+     * @param {Pick<Outgoing, "fromAudience" | "poll" | "isOptional">} [origin]
      */
-    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number, uploads?: Outgoing["uploads"], origin?: Pick<Outgoing, "fromAudience" | "poll">): Outgoing;
+    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number, uploads?: Outgoing["uploads"], origin?: Pick<Outgoing, "fromAudience" | "poll" | "isOptional">): Outgoing;
     /** Resolves once the storage has it, or has failed to take it: then it is in memory only, and is sent all the same. */
     kept(item: Outgoing): Promise<void>;
     /** Stores a change, unless another window has sent or discarded the item: then it goes here too. */
@@ -146,6 +146,14 @@ export type Outgoing = {
         editedAtMs: number;
         wasOnline: boolean;
     } | undefined;
+    /**
+     * the client has added it by itself, and drops it if it is refused
+     */
+    isOptional?: boolean | undefined;
+    /**
+     * once an addition of members is acknowledged: those who did not get in
+     */
+    leftOut?: string[] | undefined;
     /**
      * in the storage
      */

@@ -1,18 +1,10 @@
 export function encrypted(): CommandError;
+export function turnsEncryptionOn({ state, data }: import("./outbox.js").Outgoing): boolean;
 export class PlaintextGuard {
-    /**
-     * @param {import("./core.js").Core} core
-     * @param {import("./options.js").ClientOptions["allowPlaintext"]} allowed
-     */
-    constructor(core: import("./core.js").Core, allowed: import("./options.js").ClientOptions["allowPlaintext"]);
+    /** @param {import("./core.js").Core} core */
+    constructor(core: import("./core.js").Core);
     /** Rejects with a `StorageError`. */
     load(): Promise<void>;
-    /**
-     * Looks for ciphertext in what the client holds of a conversation.
-     * @param {Conversation} conversation
-     * @param {Event} [message] an additional event to check
-     */
-    observe(conversation: Conversation, message?: Event): void;
     /** Refuses plain content from now on, and stores the request for `handOver`. */
     encryptLater({ id, to }: Conversation): Promise<void>;
     /** Turns encryption on where an earlier client without it was asked to. Rejects if that cannot be stored. */
@@ -21,6 +13,8 @@ export class PlaintextGuard {
     isEncrypted(id: string): boolean;
     /** Whether the conversation is encrypted, and this client cannot encrypt. */
     needsEncryption(conversation: Conversation): boolean;
+    /** Whether this device encrypts here, and the other members' devices do not know that yet. */
+    lacksSetting(conversation: Conversation): boolean;
     /**
      * Throws if the app must not write this command.
      * @param {Conversation} conversation
@@ -35,15 +29,10 @@ export class PlaintextGuard {
      * @param {Content} data
      */
     checkSend(conversation: Conversation, type: string, data: Content): Promise<void>;
-    /**
-     * Resolves if plain content may be sent now. Rejects with `encrypted`, or with the reason why the events cannot be read.
-     * @param {Conversation} conversation
-     * @param {number} [afterSeq] the conversation's newest event when the content was written
-     */
-    check(conversation: Conversation, afterSeq?: number): Promise<void>;
+    /** Resolves if plain content may be sent now. Rejects with `encrypted`, or with the reason why the settings cannot be read. */
+    check(conversation: Conversation): Promise<void>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Content = import("../protocol.js").Content;
-export type Event = import("../protocol.js").Event;
 import { CommandError } from "../errors.js";

@@ -1,4 +1,10 @@
 /**
+ * Makes the daily limit of new people a failure. Waiting for it would hold the conversation back for hours, unexplained.
+ * @param {Outgoing} item
+ * @param {unknown} thrown
+ */
+export function asFinal({ type, conversationId }: Outgoing, thrown: unknown): unknown;
+/**
  * @typedef {object} SenderParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./outbox.js").Outbox} outbox

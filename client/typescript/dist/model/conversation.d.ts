@@ -35,8 +35,6 @@ export class Conversation {
     summary: import("./summary.js").Summary | null;
     /** @type {import("./copies.js").Copy[]} pinned and quoted messages, for when the window does not have them */
     copies: import("./copies.js").Copy[];
-    /** The recent events up to this one were searched for ciphertext. */
-    checkedSeq: number;
     lastAtMs: number;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     exists: boolean;
@@ -117,6 +115,8 @@ export class Conversation {
     get encryptionPolicy(): import("../protocol.js").EncryptionPolicy;
     /** Whether the server takes encrypted messages here. */
     get acceptsCiphertext(): boolean;
+    /** Whether its settings or the policy say that users write only encrypted here. */
+    get refusesPlaintext(): boolean;
     /** Events up to this one were cleared or deleted. */
     get goneSeq(): number;
     get hasStaleSettings(): boolean;
@@ -203,8 +203,8 @@ export type ConversationSnapshot = {
         asOf: number;
         log: import("./log.js").LogSnapshot;
     };
-    fields: Pick<Conversation, Exclude<(typeof KEPT)[number], "checkedSeq" | "follows" | "copies" | "markedSeq">> & Partial<Pick<Conversation, "checkedSeq" | "follows" | "copies" | "markedSeq">>;
+    fields: Pick<Conversation, Exclude<(typeof KEPT)[number], "follows" | "copies" | "markedSeq">> & Partial<Pick<Conversation, "follows" | "copies" | "markedSeq">>;
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "markedSeq", "others", "told", "role", "follows", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq", "copies"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "markedSeq", "others", "told", "role", "follows", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "copies"];
 export {};

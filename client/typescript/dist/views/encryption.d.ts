@@ -1,7 +1,6 @@
-/** @import { Client, Conversation } from "../index.js" */
 /**
- * Whether this device encrypts here, and the server refuses that. No message can be sent until encryption is turned on for all
- * members, or the user agrees to turn it off on this device.
+ * Whether this device encrypts here, and the server refuses that. No message can be sent until somebody else turns
+ * encryption on for all members, or the user agrees to turn it off on this device.
  * @param {Client} client
  * @param {Conversation} conversation
  */

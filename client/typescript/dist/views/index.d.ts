@@ -80,7 +80,7 @@ export { pinnedBarView, pinsView, togglePin } from "./pins.js";
 export { MAP_DRAWING, MAP_PIN, mapsLinkOf, placeMessage, placeTexts } from "./places.js";
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
-export { mayEditProfile, saveProfile } from "./profile.js";
+export { WHO_ADDS_ME, mayEditProfile, saveProfile, whoAddsMe } from "./profile.js";
 export { backupAdvice, encryptionErrorOf, isKeyKept, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
 export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, isTooLong, roomNoticeOf, roomView } from "./rooms.js";
 export { isHitHidden, searchInType } from "./search.js";

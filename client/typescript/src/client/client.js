@@ -264,7 +264,7 @@ export class Client extends ClientBase {
     return isMine(event, this.userId, this.user.former_ids);
   }
 
-  /** A user's name that was come by in another way. */
+  /** A user's name and picture from the app, shown while the server gives none, as for a stranger. */
   met(/** @type {Profile} */ profile) {
     this.#core.names.suggest({ ...profile, user_id: userText(profile.user_id) });
   }
@@ -486,8 +486,9 @@ export class Client extends ClientBase {
 
   /** What has failed is tried again, as something new. */
   async retry(/** @type {Outgoing} */ item) {
-    const again = this.#core.outbox.retry(item);
-    this.#core.begin(this.#core.conversations.ensure(item.conversationId));
+    const conversation = this.#core.conversations.ensure(item.conversationId);
+    const again = this.#core.queue(conversation, item.type, () => this.#core.outbox.retry(item));
+    this.#core.begin(conversation);
     await this.#core.outbox.kept(again);
     return again;
   }
@@ -528,7 +529,7 @@ export class Client extends ClientBase {
   // --- what needs a connection: each rejects with the command's error ---
 
   /**
-   * Rejects with `encrypted` if the server must not see the conversation's content. It fetches recent events if necessary.
+   * Rejects with `encrypted` if the server must not see the conversation's content. It fetches the settings if necessary.
    * For what the app sends by itself, such as an upload.
    */
   checkPlaintext(/** @type {Conversation} */ conversation) {

@@ -21,7 +21,7 @@ import { Conversations } from "./conversations.js";
 import { applyDeletion } from "./deletion.js";
 import { Disappearing } from "./disappearing.js";
 import { Features } from "./features.js";
-import { Groups } from "./groups.js";
+import { ADDITIONS, Groups } from "./groups.js";
 import { History } from "./history.js";
 import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
@@ -31,7 +31,7 @@ import { Marker } from "./marker.js";
 import { Members } from "./members.js";
 import { Names } from "./names.js";
 import { webSocketOf } from "./options.js";
-import { Outbox } from "./outbox.js";
+import { OUTBOX_MAX, Outbox } from "./outbox.js";
 import { PlaintextGuard } from "./plaintext.js";
 import { Presence } from "./presence.js";
 import { Previews } from "./previews.js";
@@ -39,7 +39,7 @@ import { applyPush, arrived, took } from "./pushes.js";
 import { Reading } from "./reading.js";
 import { Rest } from "./rest.js";
 import { Screen } from "./screen.js";
-import { Sender } from "./sender.js";
+import { Sender, asFinal } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
 import { Threads } from "./threads.js";
@@ -158,7 +158,7 @@ export class Core {
     this.outbox = outbox;
     this.store = store;
     /** @type {PlaintextGuard} */
-    this.plaintext = new PlaintextGuard(this, options.allowPlaintext);
+    this.plaintext = new PlaintextGuard(this);
     /** @type {Rest} */
     this.rest = new Rest(options, this);
     if (options.cache !== null) {
@@ -236,7 +236,7 @@ export class Core {
         if (mayReopen || isPlain) await this.inbox.caughtUp();
         if (isPlain) await this.settings.current(conversations.ensure(item.conversationId));
         const data = (item.uploads && (await this.files?.uploader.upload(item))) || item.data;
-        return this.encryption?.sending(item, data) ?? data;
+        return this.encryption?.sending(item, data).catch((error) => Promise.reject(asFinal(item, error))) ?? data;
       },
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       newestSeq: (id) => conversations.get(id)?.log.knownSeq,
@@ -246,6 +246,7 @@ export class Core {
         return !isDirectId(id) && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0 || it.follows);
       },
       acked: (event, item) => {
+        this.#noteLeftOut(item, event);
         this.intake.take(event);
         this.emitter.emit("acked", item, event);
       },
@@ -278,6 +279,7 @@ export class Core {
       streams: this.streams,
       deleted: (id, deletion) => applyDeletion(this, id, deletion),
       took: (event) => took(this, event),
+      committed: (item, event) => this.#noteLeftOut(item, event),
       unfollowed: (conversation) => this.dropRow(conversation),
       fetchesPreviews: () => this.screen.isActive,
       shown: () => this.shown,
@@ -311,7 +313,6 @@ export class Core {
     for (const snapshot of snapshots) {
       const conversation = this.conversations.ensure(snapshot.id);
       conversation.restore(snapshot);
-      this.plaintext.observe(conversation);
       this.marker.restored(conversation);
       this.disappearing.consider(conversation);
     }
@@ -355,7 +356,6 @@ export class Core {
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
     if (conversation.isOnlyWatched) return;
-    this.plaintext.observe(conversation);
     this.keeper.review(conversation);
     const isEmptied = conversation.dropCleared();
     dropOutdatedPreview(conversation);
@@ -452,16 +452,33 @@ export class Core {
   async add(conversation, type, data, tempId, message, uploads) {
     if (this.isWiped) throw failure("signed_out", "the client was wiped");
     if (conversation.isDeleted) throw failure("not_found", "the conversation was deleted");
-    if (message) this.plaintext.observe(conversation, message);
     this.plaintext.checkWrite(conversation, type, data);
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
     const { emoji = "", change } = /** @type {Partial<Event>} */ (data);
     const isCast = message && change === "add" && isVote(emoji);
     const poll = isCast ? { editedAtMs: message.edited_at_ms ?? 0, wasOnline: this.connection.isOnline } : undefined;
-    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads, { fromAudience: conversation.isInAudience, poll });
+    const origin = { fromAudience: conversation.isInAudience, poll };
+    const item = this.queue(conversation, type, () => this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads, origin));
     this.begin(conversation);
     await this.outbox.kept(item);
     return item;
+  }
+
+  /**
+   * Calls `add`, which puts a command into the outbox. With a message that this device encrypts, `encryption_on` is set.
+   * @param {Conversation} conversation
+   * @param {string} type
+   * @param {() => import("./outbox.js").Outgoing} add
+   */
+  queue(conversation, type, add) {
+    const { id, exists } = conversation;
+    const hasRoom = this.outbox.items.length + 2 <= OUTBOX_MAX;
+    if (!["dm:send", "dm:edit"].includes(type) || !hasRoom || !this.plaintext.lacksSetting(conversation)) return add();
+    const data = { conversation_id: id, change: { settings: { encryption_on: true } } };
+    // A direct conversation has no settings before its first message, and takes that one encrypted.
+    const first = !exists && isDirectId(id) ? add() : null;
+    this.outbox.add(id, "conversation:update", data, undefined, undefined, undefined, { isOptional: true });
+    return first ?? add();
   }
 
   /** Something of it is in the outbox now. */
@@ -469,6 +486,19 @@ export class Core {
     this.typing.sent(conversation);
     this.sender.flush(conversation.id);
     this.changed();
+  }
+
+  /**
+   * @param {import("./outbox.js").Outgoing} item
+   * @param {Event} event its event, from the ack or from the log
+   */
+  #noteLeftOut(item, event) {
+    if (!ADDITIONS.includes(item.type) || item.leftOut) return;
+    const conversation = this.conversations.ensure(item.conversationId);
+    const isIn = (/** @type {string} */ id) =>
+      id === this.userId || conversation.members?.has(id) || event.members?.some((it) => it.user_id === id);
+    item.leftOut = [...new Set(item.data.user_ids)].filter((id) => !isIn(id));
+    if (item.leftOut.length > 0) this.emitter.emit("leftOut", item.leftOut, conversation);
   }
 
   learnUser(/** @type {Profile} */ user) {

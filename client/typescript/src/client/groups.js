@@ -17,6 +17,9 @@ import { patiently } from "./patience.js";
  * @property {(conversation: Conversation, type: string, data: object) => Promise<import("./outbox.js").Outgoing>} add
  */
 
+/** The commands that add others, who may be left out. */
+export const ADDITIONS = ["conversation:create", "conversation:add"];
+
 export class Groups {
   #parts;
 
@@ -26,7 +29,7 @@ export class Groups {
   }
 
   /**
-   * It can be written to at once, offline too: what is sent to it waits for it.
+   * It can be written to at once, offline too: what is sent to it waits for it. The event `leftOut` names those who do not get in.
    * @param {string} name
    * @param {(string | number)[]} userIds of the others
    * @param {import("../protocol.js").ConversationChange["settings"]} [settings]
@@ -55,6 +58,7 @@ export class Groups {
   }
 
   /**
+   * Once the server has answered, the result has `leftOut`. It fails with `forbidden` if all are left out.
    * @param {Conversation} conversation
    * @param {(string | number)[]} userIds
    */

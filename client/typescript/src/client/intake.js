@@ -31,6 +31,7 @@ import { report } from "./patience.js";
  * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
  * @property {(conversation: Conversation) => void} unfollowed
  * @property {(event: Event) => void} took handles it as a push
+ * @property {(item: import("./outbox.js").Outgoing, event: Event) => void} committed
  * @property {() => boolean} [fetchesPreviews] whether previews come apart from `sync`
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
@@ -38,6 +39,17 @@ import { report } from "./patience.js";
 
 const EARLY_EVENTS_MAX = 20;
 const EARLY_RECEIPTS_MAX = 200;
+
+/**
+ * Whether the server may show more of a direct conversation's peer after this event: it is the first message of its sender,
+ * or the back end has opened the conversation.
+ * @param {Conversation} conversation
+ * @param {Event} event
+ */
+function isIntroduction({ log }, { changed, kind, sender_id, seq }) {
+  if (kind !== "message") return changed?.includes("opened");
+  return !log.events.some((it) => it.seq < seq && it.kind === "message" && it.sender_id === sender_id);
+}
 
 export class Intake {
   #parts;
@@ -154,7 +166,12 @@ export class Intake {
     for (const event of events) {
       conversation.applyEvent(event);
       const mine = event.sender_id === me;
-      if (mine) outbox.remove(event.temp_id);
+      const item = mine && outbox.remove(event.temp_id);
+      if (item) this.#parts.committed(item, event);
+      if (conversation.peerId && (isNew || event.seq > conversation.sinceSeq) && isIntroduction(conversation, event)) {
+        names.renew(conversation.peerId);
+        if (!mine && !isNew) presence.refresh(conversation.peerId);
+      }
       if (event.kind === "updated" || event.kind === "role_changed" || event.kind === "left") sender.release(conversation.id);
       if (event.changed?.includes("closed") && conversation.peerId) presence.refresh(conversation.peerId);
       if (event.kind !== "message") continue;

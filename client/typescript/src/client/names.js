@@ -7,8 +7,6 @@ import { patiently, report } from "./patience.js";
 /** @typedef {import("../protocol.js").Profile} Profile */
 
 const PROFILES_PER_QUERY = 100;
-/** Where strangers are hidden, the server looks for a user in this many of the newest conversations. */
-const SEARCHED_MAX = 1_000;
 const KNOWN_MAX = 10_000;
 const KEPT_MAX = 1_000;
 /** All profiles are one value, and Android cannot read one of more than 2 MB from AsyncStorage. */
@@ -114,9 +112,11 @@ export class Names {
     if (!this.#known.get(userId)?.name) this.#asked.delete(userId);
   }
 
-  /** The user's name has changed. */
+  /** Fetches a profile whole, because it has changed or the server now shows more of it. */
   renew(/** @type {string} */ userId) {
     this.#asked.delete(userId);
+    this.#versions.delete(userId);
+    this.#want(userId);
   }
 
   welcomed() {
@@ -210,26 +210,29 @@ export class Names {
     this.#ask();
   }
 
-  /** For each user, a group in which this device has seen them. */
+  /** For each user, a group in which this device has seen them. The server then need not search for one. */
   #groupsWith(/** @type {string[]} */ ids) {
-    const groups = this.#conversations.all.filter((it) => it.isGroup && it.isMember);
-    const hasSeen = (/** @type {(typeof groups)[number]} */ { members, log, summary }, /** @type {string} */ id) =>
-      members?.has(id) || summary?.message?.sender_id === id || log.events.some((it) => it.sender_id === id);
-    return [...new Set(ids.flatMap((id) => groups.find((it) => hasSeen(it, id))?.id ?? []))];
+    const left = new Set(ids);
+    const groups = this.#conversations.all.filter(({ isGroup, isMember, members, log, summary }) => {
+      if (!isGroup || !isMember || left.size === 0) return false;
+      const before = left.size;
+      for (const id of left) if (members?.has(id) || summary?.message?.sender_id === id) left.delete(id);
+      for (const event of log.events) {
+        left.delete(event.sender_id);
+        for (const member of event.members ?? []) left.delete(member.user_id);
+      }
+      return left.size < before;
+    });
+    return groups.map((it) => it.id);
   }
 
-  /**
-   * @param {string[]} ids
-   * @param {string[]} [conversation_ids] where to look besides the newest conversations
-   */
-  async #sync(ids, conversation_ids) {
+  async #sync(/** @type {string[]} */ ids) {
     const users = ids.map((id) => ({ user_id: id, version: this.#known.has(id) ? this.#versions.get(id) : undefined }));
+    const groups = this.#groupsWith(ids);
+    const query = { users, ...(groups.length > 0 && { conversation_ids: groups }) };
     /** @type {{ changed: { profile: Profile, version: number }[], missing?: number[] }} */
-    const { changed, missing = [] } = await patiently(() => this.#connection.request("profile:sync", { users, conversation_ids }));
-    const strangers = missing.map((position) => ids[position]);
-    const groups = !conversation_ids && this.#conversations.all.length > SEARCHED_MAX ? this.#groupsWith(strangers) : [];
-    if (groups.length > 0) await this.#sync(strangers, groups);
-    else for (const user_id of strangers) this.learn({ user_id });
+    const { changed, missing = [] } = await patiently(() => this.#connection.request("profile:sync", query));
+    for (const position of missing) this.learn({ user_id: ids[position] });
     for (const { profile, version } of changed) {
       this.learn(profile);
       if (this.#known.has(profile.user_id)) this.#versions.set(profile.user_id, version);

@@ -31,8 +31,6 @@ import { globalWebSocket } from "../environment.js";
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook,
  *   replaceDevice?(): Promise<void>, setEncrypted?(conversation: Conversation, isOn: boolean): Promise<unknown> }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
- * @property {boolean | ((conversation: Conversation) => boolean)} [allowPlaintext] sends plain text, files and drafts into
- *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
  * @property {ReturnType<typeof import("../rooms/index.js").rooms>} [rooms] `rooms()` of `tertulia-client/rooms`
@@ -90,6 +88,7 @@ import { globalWebSocket } from "../environment.js";
  *   message: [event: Event, conversation: Conversation],
  *   acked: [item: Outgoing, event: Event],
  *   failed: [item: Outgoing],
+ *   leftOut: [userIds: string[], conversation: Conversation],
  *   deleted: [conversation: Conversation],
  *   signal: [signal: import("../protocol.js").Signal],
  *   stopped: [code: string, ban?: import("../protocol.js").Moderation],
@@ -102,6 +101,7 @@ import { globalWebSocket } from "../environment.js";
  * - `connection`: the state has changed. If the server is too old, `connectionError` says so.
  * - `message`: somebody else's message has arrived, live or while one was away.
  * - `acked`, `failed`: what became of something in the outbox.
+ * - `leftOut`: the user has created a group or added members, and these users did not get in. If nobody did, the addition has `failed`.
  * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.
  * - `signal`: a member or the app has sent one.
  * - `hearts`: new hearts in an open room.

@@ -34,6 +34,8 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {string[]} [replaces] the `temp_id`s of the unsent message that it edits or withdraws
  * @property {boolean} [fromAudience] it is for a room, where its ack does not mean that the user has a row
  * @property {{ editedAtMs: number, wasOnline: boolean }} [poll] for a vote: the version that the user saw
+ * @property {boolean} [isOptional] the client has added it by itself, and drops it if it is refused
+ * @property {string[]} [leftOut] once an addition of members is acknowledged: those who did not get in
  * @property {string} key in the storage
  */
 
@@ -128,7 +130,7 @@ export class Outbox {
    * @param {string} [tempId] where it must be known before, for what was encrypted with it
    * @param {number} [afterSeq]
    * @param {Outgoing["uploads"]} [uploads]
-   * @param {Pick<Outgoing, "fromAudience" | "poll">} [origin]
+   * @param {Pick<Outgoing, "fromAudience" | "poll" | "isOptional">} [origin]
    */
   add(conversationId, type, fields, tempId, afterSeq, uploads, origin) {
     if (this.isFull) throw new OutboxFull();
@@ -142,6 +144,7 @@ export class Outbox {
     if (afterSeq) item.afterSeq = afterSeq;
     if (uploads) item.uploads = uploads;
     if (origin?.fromAudience) item.fromAudience = true;
+    if (origin?.isOptional) item.isOptional = true;
     if (origin?.poll) item.poll = origin.poll;
     this.items.push(item);
     this.#save(item);

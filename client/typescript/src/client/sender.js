@@ -2,7 +2,9 @@
 // overtake what was written later; and none that the storage has not been given first.
 
 import { asError, failure } from "../errors.js";
+import { isDirectId } from "../model/ids.js";
 import { forWire } from "../model/placeholders.js";
+import { ADDITIONS } from "./groups.js";
 import { patiently, report } from "./patience.js";
 import { Timers } from "./timers.js";
 
@@ -10,6 +12,21 @@ import { Timers } from "./timers.js";
 
 /** A command says how far the user has seen, unless it begins or ends their membership. */
 const WITHOUT_SEEN = ["conversation:create", "conversation:join", "conversation:leave"];
+
+/** Limits that are counted by the minute ask for shorter waits than this. */
+const DAILY_LIMIT_WAIT_MS = 300_000;
+
+/**
+ * Makes the daily limit of new people a failure. Waiting for it would hold the conversation back for hours, unexplained.
+ * @param {Outgoing} item
+ * @param {unknown} thrown
+ */
+export function asFinal({ type, conversationId }, thrown) {
+  const { code, message, retryAfterMs = 0 } = asError(thrown);
+  const reachesPeople = ADDITIONS.includes(type) || (type === "dm:send" && isDirectId(conversationId));
+  if (!reachesPeople || code !== "rate_limited" || retryAfterMs <= DAILY_LIMIT_WAIT_MS) return thrown;
+  return Object.assign(failure(code, message), { detail: "people_per_day" });
+}
 
 /**
  * @typedef {object} SenderParts
@@ -102,7 +119,7 @@ export class Sender {
       return await connection.request(type, { ...forWire(data), ...seen });
     } catch (error) {
       const { code, retryAfterMs } = asError(error);
-      if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw error;
+      if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw asFinal(item, error);
       item.delayedUntilMs = Date.now() + retryAfterMs;
       this.#delays.set(id, retryAfterMs, () => this.release(id));
       return null;
@@ -137,7 +154,7 @@ export class Sender {
       // An attempt from before the conversation was encrypted has arrived after all.
       const hasArrived = error.code === "conflict" && wasPlain && item.data.if_last_message_no === undefined;
       // It is so already: all that was wanted.
-      if (error.code === "no_change" || hasArrived) outbox.remove(item.data.temp_id);
+      if (error.code === "no_change" || hasArrived || item.isOptional) outbox.remove(item.data.temp_id);
       else if (outbox.items.includes(item)) {
         const { code = "failed", message, detail, moderation } = error;
         outbox.fail(item, { code, message, detail, moderation }, this.#parts.newestSeq?.(item.conversationId));

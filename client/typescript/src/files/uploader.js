@@ -82,7 +82,7 @@ export class Uploader {
     this.review();
     try {
       const conversation = this.#core.conversations.ensure(item.conversationId);
-      if (!isSealed(item)) await this.#core.plaintext.check(conversation, item.afterSeq);
+      if (!isSealed(item)) await this.#core.plaintext.check(conversation);
       for (let upload; (upload = item.uploads?.find((it) => !it.attachment));) {
         try {
           await this.#persist({ item, upload, signal, failures: 0 });

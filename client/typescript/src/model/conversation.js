@@ -20,7 +20,7 @@ import { applyPreview, isCounted, unreadCounts } from "./summary.js";
  * @typedef {object} ConversationSnapshot
  * @property {string} id
  * @property {{ asOf: number, log: import("./log.js").LogSnapshot }} parts
- * @property {Pick<Conversation, Exclude<typeof KEPT[number], "checkedSeq" | "follows" | "copies" | "markedSeq">> & Partial<Pick<Conversation, "checkedSeq" | "follows" | "copies" | "markedSeq">>} fields
+ * @property {Pick<Conversation, Exclude<typeof KEPT[number], "follows" | "copies" | "markedSeq">> & Partial<Pick<Conversation, "follows" | "copies" | "markedSeq">>} fields
  */
 
 const GROUP_KINDS = ["created", "renamed", "joined", "left", "role_changed"];
@@ -28,7 +28,7 @@ const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
   ...["readNo", "newestNo", "readSeq", "markedSeq", "others", "told", "role", "follows"],
-  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq", "copies"],
+  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "copies"],
 ]);
 
 /** Whether an event is about the group itself: shown as a line, not as a message. */
@@ -92,8 +92,6 @@ export class Conversation {
     this.summary = null;
     /** @type {import("./copies.js").Copy[]} pinned and quoted messages, for when the window does not have them */
     this.copies = [];
-    /** The recent events up to this one were searched for ciphertext. */
-    this.checkedSeq = 0;
     this.lastAtMs = 0;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     this.exists = false;
@@ -209,6 +207,12 @@ export class Conversation {
     const { encryption_on: isOn = false, locked } = this.settings;
     if (this.encryptionPolicy === "allowed") return isOn || (isDirectId(this.id) && !locked);
     return this.encryptionPolicy !== "never";
+  }
+
+  /** Whether its settings or the policy say that users write only encrypted here. */
+  get refusesPlaintext() {
+    const policy = this.encryptionPolicy;
+    return policy === "required" || (policy !== "never" && this.settings.encryption_on === true);
   }
 
   /** Events up to this one were cleared or deleted. */
@@ -336,7 +340,7 @@ export class Conversation {
     this.joinedSeq = this.beginsAtSeq = 1;
     this.leftSeq = null;
     this.#knownAsOf = this.#membersAsOf = this.#becameMemberSeq = 0;
-    this.deletedSeq = this.sinceSeq = this.checkedSeq = 0;
+    this.deletedSeq = this.sinceSeq = 0;
     this.summary = null;
     this.copies = [];
     delete this.keeping?.change.cleared_seq;

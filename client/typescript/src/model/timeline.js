@@ -160,7 +160,9 @@ function precedes(/** @type {Outgoing} */ { state, seq, failedAfterSeq, createdA
 export function newestItem(conversation, outgoing, me, formerIds) {
   const listed = outgoing.filter(({ type }) => type.startsWith("dm:") || type === "conversation:create");
   const [events, previewed] = [shownEvents(conversation), conversation.summary?.message];
-  const held = events.findLast((it) => isShown(it) && !isComingOrGoing(it, me));
+  // The line about encryption follows the first message of a direct conversation, and must not hide it.
+  const isAside = (/** @type {Event} */ it) => isComingOrGoing(it, me) || turnsEncryptionOn(it);
+  const held = events.findLast((it) => isShown(it) && !isAside(it));
   const newest = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
   const event = newest ?? events.findLast(isShown);
   return entriesOf(event ? [event] : [], conversation, listed, me, formerIds).at(-1) ?? null;

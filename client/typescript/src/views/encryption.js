@@ -1,21 +1,27 @@
 // Who can turn encryption on, and when the user must be asked to turn it off.
 
+import { turnsEncryptionOn } from "../client/plaintext.js";
+
 /** @import { Client, Conversation } from "../index.js" */
 
+/** Whether the server lets this user set `encryption_on`. */
+function maySetEncryptionOn(/** @type {Conversation} */ conversation) {
+  const { encryptionPolicy, isActive, isGroup, kind, settings } = conversation;
+  // Encryption is for up to 500 members.
+  if (!isActive || kind === "large_group" || encryptionPolicy === "never" || settings.locked) return false;
+  return !isGroup || conversation.mayAs(settings.who_changes);
+}
+
 /**
- * Whether this device encrypts here, and the server refuses that. No message can be sent until encryption is turned on for all
- * members, or the user agrees to turn it off on this device.
+ * Whether this device encrypts here, and the server refuses that. No message can be sent until somebody else turns
+ * encryption on for all members, or the user agrees to turn it off on this device.
  * @param {Client} client
  * @param {Conversation} conversation
  */
 export function isEncryptionRefused(client, conversation) {
   if (conversation.acceptsCiphertext || conversation.hasStaleSettings || !client.isEncrypted(conversation))
     return false;
-  return !client
-    .outgoing(conversation)
-    .some(
-      ({ state, data }) => state !== "failed" && typeof data.change === "object" && data.change.settings?.encryption_on,
-    );
+  return !maySetEncryptionOn(conversation) && !client.outgoing(conversation).some(turnsEncryptionOn);
 }
 
 /** Whether a new group offers "Require encryption", in an app that has encryption. */
@@ -28,15 +34,7 @@ export const mayRequireEncryption = (/** @type {Client} */ { features }) =>
  * @param {Conversation} conversation
  */
 export function mayEncrypt(client, conversation) {
-  const { encryptionPolicy, isActive, isGroup, kind, settings } = conversation;
-  // Encryption is for up to 500 members.
-  if (!isActive || kind === "large_group" || encryptionPolicy === "never" || conversation.hasStaleSettings)
-    return false;
-  if (client.isEncrypted(conversation) && !isEncryptionRefused(client, conversation)) return false;
-  // If encryption is on for the conversation, any member who turned it off on this device may turn it on again.
-  return (
-    settings.encryption_on === true || (!settings.locked && (!isGroup || conversation.mayAs(settings.who_changes)))
-  );
+  return !conversation.hasStaleSettings && !client.isEncrypted(conversation) && maySetEncryptionOn(conversation);
 }
 
 /**
@@ -48,8 +46,7 @@ export function mayEncrypt(client, conversation) {
  */
 export async function turnOnEncryption(client, encryption, conversation) {
   const { exists, isGroup, settings } = conversation;
-  // A direct conversation without messages has no settings yet. The other user learns of the encryption from its first
-  // message.
+  // A direct conversation without messages has no settings yet. The client sets this one after its first message.
   const updates = (exists || isGroup) && !settings.encryption_on;
   await Promise.all([
     encryption ? encryption.setEncrypted(conversation, true) : client.encryptLater(conversation),

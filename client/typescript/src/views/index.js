@@ -34,7 +34,7 @@ export { MAP_DRAWING, MAP_PIN, mapsLinkOf, placeMessage, placeTexts } from "./pl
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export * from "./people.js";
-export { mayEditProfile, saveProfile } from "./profile.js";
+export { WHO_ADDS_ME, mayEditProfile, saveProfile, whoAddsMe } from "./profile.js";
 export { messageOf } from "./quotes.js";
 export {
   backupAdvice,

@@ -177,6 +177,13 @@ export class Server {
       const fields = { ...data, kind: type === "dm:edit" ? "edit" : "reaction", message_seq };
       return ["dm:ack", { temp_id: data.temp_id, message: this.commit(conversation, me, fields, session) }];
     }
+    const settings = conversation.events.findLast((event) => event.settings)?.settings;
+    if (type === "conversation:get") return ["conversation", { settings }];
+    if (type === "conversation:update") {
+      const fields = { kind: "updated", temp_id: data.temp_id, changed: Object.keys(data.change.settings ?? {}) };
+      fields.settings = { ...settings, ...data.change.settings, seq: conversation.events.length + 1 };
+      return ["dm:ack", { temp_id: data.temp_id, message: this.commit(conversation, me, fields, session) }];
+    }
     if (type === "history") return ["history:page", this.#history(conversation, me, data)];
     if (type === "dm:read" || type === "dm:delivered") {
       const readSeq = type === "dm:read" ? data.seq : 0;
@@ -208,7 +215,7 @@ export class Server {
       ...{ conversation_id: id, kind: peer ? "direct" : "group", peer_id: peer, joined_seq: joined.get(user) ?? 1 },
       ...{ last_seq: last.seq, last_event_id: last.id, last_at_ms: last.created_at_ms },
       ...{ last_message_no: last.message_no, read_seq: 0, unread: last.message_no },
-      ...{ others_delivered_seq: 0, others_read_seq: 0 },
+      ...{ others_delivered_seq: 0, others_read_seq: 0, settings_seq: events.findLast((it) => it.settings)?.seq },
     };
   }
 

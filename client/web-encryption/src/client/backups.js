@@ -123,7 +123,7 @@ export class Backups {
       (it) => isSameUser(it.owner.user, vault.me.user) || isDirect(it.conversation),
     );
     const conversations = new Set(trusted.map((it) => it.conversation));
-    await Promise.all([...conversations].map((id) => switches.set(id, { isOn: true, plainSeq: 0 })));
+    await Promise.all([...conversations].map((id) => switches.set(id, { isOn: true })));
     notices.announce({ hasKeys: true });
     return restored;
   }

@@ -178,6 +178,8 @@ export class Parts {
     // It may be older than this device's knowledge that the conversation is encrypted.
     if (conversation && this.shared.isEncrypted(conversation) && !data.encrypts && !data.attachments?.length)
       data = /** @type {typeof data} */ (this.writing(conversation, type, data));
+    // Where only the cluster's policy requires encryption, a later policy must not end it unasked.
+    if (data.encrypts && conversation?.refusesPlaintext) await this.shared.switches.keepOn(group);
     if (data.encrypts) return this.#sealer.seal(item, data);
     if (ADDITIONS.includes(type)) {
       const addition = { group, tempId: data.temp_id, users: data.user_ids ?? [], atMs };

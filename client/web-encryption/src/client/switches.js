@@ -1,11 +1,10 @@
-// Which conversations are encrypted. An encrypted message turns its conversation's switch on, whether this device can
-// read it or not. Only the app turns it off, and then only a later message turns it on again. The setting `encrypted`
-// turns it on too, as does `encryption_on`, and it stays on if a server drops those settings. No policy turns it off.
+// Which conversations this device encrypts. The app or the settings turn a conversation's switch on. It stays on if a
+// server drops those settings or changes the policy. Only the app turns it off, where the settings allow plain text.
 
 import { SETTINGS } from "../storage/vault.js";
 
 /** @typedef {import("tertulia-client").Conversation} Conversation */
-/** Events up to `plainSeq` were there when it was turned off. @typedef {{ isOn: boolean, plainSeq: number }} Switch */
+/** @typedef {{ isOn: boolean }} Switch */
 
 const PREFIX = `${SETTINGS}conversation/`;
 
@@ -31,17 +30,16 @@ export class Switches {
     await Promise.all((await this.#store.keys(PREFIX)).map(load));
   }
 
-  /** Looks at the held events too. */
-  isOn(/** @type {Conversation} */ { id, log, settings, summary, acceptsCiphertext, encryptionPolicy }) {
-    const { isOn, plainSeq } = this.#all.get(id) ?? { isOn: false, plainSeq: 0 };
-    const held = summary?.message ? [...log.events, summary.message] : log.events;
-    const isLater = (/** @type {(typeof held)[number]} */ it) => it.ciphertext !== undefined && it.seq > plainSeq;
-    const isAskedFor = settings.encryption_on && acceptsCiphertext && (plainSeq === 0 || settings.seq > plainSeq);
-    if (isOn) return true;
+  isOn(/** @type {Conversation} */ { id, settings, refusesPlaintext }) {
+    if (this.#all.get(id)?.isOn) return true;
+    if (!refusesPlaintext) return false;
     // The cluster's policy is not stored, because settings that are not known yet may replace it.
-    if (!(settings.encrypted || isAskedFor || held.some(isLater))) return encryptionPolicy === "required";
-    this.set(id, { isOn: true, plainSeq }).catch(this.#failed);
+    if (settings.encrypted || settings.encryption_on) void this.keepOn(id);
     return true;
+  }
+
+  async keepOn(/** @type {string} */ id) {
+    if (!this.#all.get(id)?.isOn) await this.set(id, { isOn: true }).catch(this.#failed);
   }
 
   /**

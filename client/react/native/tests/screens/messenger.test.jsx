@@ -236,7 +236,24 @@ test("nothing is offered that the cluster forbids, and an outdated app says so",
   await screen.findByText("This app is out of date");
 });
 
-const encrypt = ({ conversation_id: id }) => server.commit(server.conversation(id), "omar", { ciphertext: "c" });
+test("whoever adds members sees who was left out", async () => {
+  server.write("omar", "ana", "Hello");
+  await show(<Messenger />);
+  await screen.findByText("Omar");
+  server.intercept = (type, { conversation_id: id, temp_id }) => {
+    if (type !== "conversation:create") return undefined;
+    const log = Object.assign(server.conversation(id, ["ana"]), { isGroup: true });
+    const members = [{ user_id: "ana", role: "owner" }];
+    return { reply: ["dm:ack", { message: server.commit(log, "ana", { kind: "created", temp_id, members }) }] };
+  };
+  await client.groups.create("Us", ["omar"]);
+  await screen.findByText(/Omar.* could not be added\. Send an invitation/);
+});
+
+function encrypt({ conversation_id: id }) {
+  const log = server.conversation(id);
+  server.commit(log, "omar", { kind: "updated", settings: { seq: log.events.length + 1, encryption_on: true } });
+}
 
 test("an encrypted chat has a notice in place of the composer, and keeps what was typed on the phone", async () => {
   const first = server.write("omar", "ana", "Hello");

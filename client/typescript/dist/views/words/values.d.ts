@@ -26,6 +26,7 @@ export namespace TEXT_VALUES {
     export { count as unreadable };
     export { count as askToResend };
     export { people as unreadableBy };
+    export { people as leftOut };
     export { people as disappearedUnread };
     export { time as delayed };
     export function position(number: number, count: number): {

@@ -36,6 +36,7 @@ export const TEXT_VALUES = {
   unreadable: count,
   askToResend: count,
   unreadableBy: people,
+  leftOut: people,
   disappearedUnread: people,
   delayed: time,
   position: (/** @type {number} */ number, /** @type {number} */ count) => ({ number, count }),

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { ScrollView } from "react-native";
-import { nameOf } from "tertulia-client/views";
+import { WHO_ADDS_ME, nameOf, whoAddsMe } from "tertulia-client/views";
 import { useClient, useClientValue, useConnection } from "tertulia-react";
 
 import { usePush, useSignOut } from "../../provider/context";
@@ -43,9 +43,15 @@ function Previews() {
 
 export function Settings({ onBack, onSignedOut }: SettingsProps) {
   const [t, client, { status, enable }, signOut] = [useTexts(), useClient(), usePush(), useSignOut()];
-  const { ask, attempt, entry, offered } = useDialogs();
+  const { ask, attempt, choose, entry, offered } = useDialogs();
   const name = useClientValue(() => nameOf(client, t, client.userId));
   const shares = useClientValue(() => client.user.shares_presence !== false);
+  const whoAdds = useClientValue(() => whoAddsMe(client));
+  const adders = WHO_ADDS_ME.map((who) => ({
+    id: who,
+    label: t.whoAdds[who],
+    run: () => client.setProfile({ who_adds_me: who }),
+  }));
   const { BeforeSignOut, signOutHint } = useEncryption().screens ?? {};
   const askToSignOut = () =>
     ask({
@@ -71,6 +77,12 @@ export function Settings({ onBack, onSignedOut }: SettingsProps) {
           label={t.sharesPresence}
           isChecked={shares}
           onPress={() => attempt(() => client.setProfile({ shares_presence: !shares }))}
+        />
+        <ListItem
+          icon="people"
+          label={t.whoAddsMe}
+          detail={t.whoAdds[whoAdds]}
+          onPress={() => choose(t.whoAddsMe, adders)}
         />
         {status === "registered" && <Previews />}
         <Entries entries={entries} />

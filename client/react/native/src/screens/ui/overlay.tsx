@@ -3,6 +3,7 @@
 import { createContext, useContext, useEffect, useMemo, useState, type ReactNode } from "react";
 import { AccessibilityInfo, Animated, BackHandler, Keyboard, Platform, View } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
+import { leftOutText } from "tertulia-client/views";
 import { useClient, useClientEvent } from "tertulia-react";
 
 import { part } from "../parts";
@@ -90,6 +91,7 @@ export function OverlayHost({ children }: { children: ReactNode }) {
   // Close the overlay when the client changes, so that the next user sees nothing of the previous one.
   const client = useClient();
   useEffect(() => () => setShown(null), [client]);
+  useClientEvent("leftOut", (userIds) => overlay.toast(leftOutText(client, t, userIds)));
   const directed = useDirected(layout.cover);
   return (
     <OverlayContext value={overlay}>
