@@ -69,7 +69,7 @@ pub fn forget_keys(database: String, user_id: String) -> Fallible<()> {
 impl TertuliaClient {
     // --- Encryption ---
 
-    /// Turns encryption of new messages on or off. It also turns on when an encrypted message arrives.
+    /// Turns encryption of new messages on or off. The next message sets `encryption_on` for all members. While that is set, it stays on.
     pub fn set_encrypted(&self, conversation_id: String, encrypted: bool) -> Fallible<()> {
         Ok(self.0.set_encrypted(id(&conversation_id)?, encrypted)?)
     }

@@ -143,6 +143,11 @@ pub enum Notice {
     },
     OwnProfile(Profile),
     Block(BlockChanged),
+    /// These users were to be added to a group, and were not.
+    LeftOut {
+        conversation: ConversationId,
+        users: Vec<UserId>,
+    },
     /// Pushes were lost. Fetch unstored state (blocks, presence) again if it is shown.
     Resync,
     /// The server has queued an encryption message for one of this user's devices.

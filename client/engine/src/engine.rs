@@ -378,12 +378,7 @@ impl Engine {
         if is_about_me && event.first_seq.is_some() {
             self.wants_older(event.conversation_id);
         }
-        // The user's own event also acknowledges its command, if that is still in the outbox.
-        if event.sender_id == user
-            && let Some(order) = self.outbox.seen(event.conversation_id, &event.temp_id)
-        {
-            step.changes.push(Change::Acked { order, event: Box::new(event.clone()) });
-        }
+        self.acknowledge(event, step);
         self.people.need_profiles_of(event);
         // The conversation is new or the user's membership has changed, so its row must be synced.
         if !is_known {

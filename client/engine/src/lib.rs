@@ -41,7 +41,7 @@ pub use effect::{Change, Connection, Effect, Notice, RequestFailure, StopReason,
 pub use engine::{Engine, Permissions, Settings};
 pub use input::{Input, Reachability, Stage};
 pub use loaded::{Loaded, LoadedConversation, LoadedEntry};
-pub use outbox::{Order, OutboxCommand, Payload, SealFailure, UnsealedKind};
+pub use outbox::{OPTIONAL_PREFIX, Order, OutboxCommand, Payload, SealFailure, UnsealedKind, is_daily_limit};
 pub use rng::Rng;
 pub use rules::SendingRules;
 pub use streams::StreamedMessage;

@@ -7,11 +7,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
+use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Event, MemberRole, Reply};
 
 use crate::{
-    Change, Effect, LoadedEntry, Moment,
+    Change, Effect, LoadedEntry, Moment, Notice,
     engine::{Engine, InFlight, Step, retry_delay_ms},
     window::Window,
 };
@@ -20,6 +20,10 @@ use crate::{
 const SENT_MAX: usize = 16;
 /// How long after connecting plain text waits to learn whether its conversation now requires encryption.
 const PLAIN_TEXT_WAIT_MS: u64 = 2_000;
+/// Limits that are counted by the minute ask for shorter waits than this.
+const DAILY_LIMIT_WAIT_MS: u64 = 300_000;
+/// Begins the `temp_id` of a command that the client adds by itself. If it is refused, it is dropped.
+pub const OPTIONAL_PREFIX: &str = "optional-";
 
 /// A command's position in the outbox. It grows with each command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -115,8 +119,6 @@ struct ConversationQueue {
 #[derive(Debug, Clone, Default)]
 pub struct Outbox {
     entries: BTreeMap<Order, Entry>,
-    /// The `temp_id`s of plain texts whose conversations have become encrypted.
-    to_encrypt: BTreeSet<String>,
     queues: BTreeMap<ConversationId, ConversationQueue>,
     /// The conversations whose oldest command can be sent now.
     ready: BTreeSet<(Order, ConversationId)>,
@@ -130,13 +132,6 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Marks the conversation's queued plain texts for encryption, even one that was sent and has no answer yet. If the
-    /// server did store that attempt, the encrypted retry gets `conflict`, which completes the command.
-    pub fn encrypt_queued(&mut self, conversation: ConversationId) {
-        let commands = self.entries.values().map(|it| &it.command).filter(|it| it.conversation == conversation);
-        self.to_encrypt.extend(commands.filter(|it| it.payload.plain_text().is_some()).map(|it| it.temp_id.clone()));
-    }
-
     pub fn load(entries: Vec<LoadedEntry>) -> Self {
         let mut outbox = Self::default();
         for LoadedEntry { command, attempts } in entries {
@@ -174,7 +169,9 @@ impl Outbox {
     /// one.
     pub fn add(&mut self, command: OutboxCommand) {
         if !self.entries.contains_key(&command.order) {
-            self.seen(command.conversation, &command.temp_id);
+            if let Some(&earlier) = self.by_temp_id.get(&(command.conversation, command.temp_id.clone())) {
+                self.withdraw(earlier);
+            }
             self.put(command, 0);
         }
     }
@@ -252,6 +249,29 @@ impl Outbox {
         false
     }
 
+    fn is_optional(&self, order: Order) -> bool {
+        self.entries.get(&order).is_some_and(|it| it.command.temp_id.starts_with(OPTIONAL_PREFIX))
+    }
+
+    /// The users whom a command adds to a group.
+    fn added_by(&self, order: Order) -> &[UserId] {
+        let Some(Payload::Ready(command)) = self.payload(order) else { return &[] };
+        match &**command {
+            Command::Create(it) => &it.user_ids,
+            Command::AddMembers(it) => &it.user_ids,
+            _ => &[],
+        }
+    }
+
+    /// Whether the daily limit of new people has refused the command. Waiting for it would hold the conversation back
+    /// for hours, unexplained.
+    fn is_over_daily_limit(&self, order: Order, error: &ErrorReply) -> bool {
+        let Some(Entry { command, .. }) = self.entries.get(&order) else { return false };
+        let reaches_people =
+            (command.conversation.is_direct() && command.payload.is_message()) || !self.added_by(order).is_empty();
+        reaches_people && is_daily_limit(error)
+    }
+
     fn is_unsealed(&self, order: Order) -> bool {
         matches!(self.payload(order), Some(Payload::Unsealed(_)))
     }
@@ -268,13 +288,6 @@ impl Outbox {
     fn is_underway(&self, order: Order) -> bool {
         let queue = self.entries.get(&order).and_then(|entry| self.queues.get(&entry.command.conversation));
         queue.is_some_and(|queue| queue.head_state == HeadState::Underway(order))
-    }
-
-    /// Completes a command whose event has arrived, without waiting for its reply.
-    pub fn seen(&mut self, conversation: ConversationId, temp_id: &str) -> Option<Order> {
-        let order = self.by_temp_id.get(&(conversation, temp_id.to_owned())).copied()?;
-        self.withdraw(order);
-        Some(order)
     }
 
     pub fn withdraw(&mut self, order: Order) {
@@ -315,7 +328,32 @@ impl Outbox {
     }
 }
 
+/// Whether an error comes from a limit that is counted by the day.
+pub fn is_daily_limit(error: &ErrorReply) -> bool {
+    error.code == ErrorCode::RateLimited && error.retry_after_ms.is_some_and(|wait_ms| wait_ms > DAILY_LIMIT_WAIT_MS)
+}
+
 impl Engine {
+    /// Completes the command that has made this event, if it is the user's and still in the outbox.
+    pub(crate) fn acknowledge(&mut self, event: &Event, step: &mut Step<'_>) {
+        let key = (event.conversation_id, event.temp_id.clone());
+        if event.sender_id == self.user
+            && let Some(&order) = self.outbox.by_temp_id.get(&key)
+        {
+            self.tell_left_out(order, &event.members, step);
+            self.outbox.withdraw(order);
+            step.changes.push(Change::Acked { order, event: Box::new(event.clone()) });
+        }
+    }
+
+    fn tell_left_out(&self, order: Order, joined: &[MemberRole], step: &mut Step<'_>) {
+        let is_left_out = |user: &UserId| *user != self.user && joined.iter().all(|it| it.user_id != *user);
+        let users: Vec<UserId> = self.outbox.added_by(order).iter().copied().filter(is_left_out).collect();
+        if let Some(entry) = self.outbox.entries.get(&order).filter(|_| !users.is_empty()) {
+            step.notify(Notice::LeftOut { conversation: entry.command.conversation, users });
+        }
+    }
+
     pub(crate) fn enqueue(&mut self, command: OutboxCommand, step: &mut Step<'_>) {
         if let Payload::Ready(ready) = &command.payload
             && let Command::Keep(keep) = &**ready
@@ -346,16 +384,15 @@ impl Engine {
 
     pub(crate) fn send_due_commands(&mut self, step: &mut Step<'_>) {
         self.outbox.wake(step.now);
-        if self.outbox.entries.is_empty() {
-            self.outbox.to_encrypt.clear();
-        }
         while self.has_room()
             && self.outbox.sent < SENT_MAX
             && let Some(&(order, conversation)) = self.outbox.ready.iter().find(|it| self.may_send(it.0, it.1))
         {
+            // Even a text that was sent and has no answer yet is encrypted. If the server did store that attempt, the
+            // retry gets `conflict`, which completes the command.
             let is_required = self.requires_encryption(conversation);
             if let Some(Entry { command, .. }) = self.outbox.entries.get_mut(&order)
-                && (self.outbox.to_encrypt.remove(&command.temp_id) || is_required)
+                && is_required
                 && let Some(plain) = command.payload.plain_text()
             {
                 command.payload = Payload::unsealed(plain);
@@ -391,9 +428,12 @@ impl Engine {
                 self.kept(kept, step);
                 step.changes.push(Change::Settled { order });
             }
-            Reply::Error(error) if error.retryable => self.retry_later(order, error, step),
+            Reply::Error(error) if error.retryable && !self.outbox.is_over_daily_limit(order, &error) => {
+                self.retry_later(order, error, step);
+            }
             Reply::Error(error)
                 if error.code == ErrorCode::NoChange
+                    || self.outbox.is_optional(order)
                     || error.code == ErrorCode::Conflict
                         && self.outbox.payload(order).is_some_and(Payload::conflicts_only_with_itself) =>
             {
@@ -402,6 +442,10 @@ impl Engine {
             }
             Reply::Error(error) => {
                 let entry = self.outbox.entries.get(&order);
+                let is_addition = matches!(self.outbox.payload(order), Some(Payload::Ready(it)) if matches!(**it, Command::AddMembers(_)));
+                if is_addition && error.code == ErrorCode::Forbidden && error.moderation.is_none() {
+                    self.tell_left_out(order, &[], step);
+                }
                 if let Some(cancel) = entry.and_then(|it| self.streams.cancel(&it.command.temp_id)) {
                     self.send_command(cancel, InFlight::Ephemeral, step);
                 }

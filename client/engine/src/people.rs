@@ -1,10 +1,10 @@
 //! Other users' names, presence and typing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    client::{Command, Event, PresenceQuery, ProfileQuery, Reply, SetTyping},
+    client::{Command, Event, PresenceQuery, ProfileQuery, ProfileVersion, Reply, SetTyping, SyncProfiles},
     limits::{PRESENCE_USERS_MAX, PROFILES_MAX},
 };
 
@@ -25,6 +25,8 @@ pub struct People {
     absent: Users,
     /// Users whose absent profile was requested a second time, after they had sent something.
     retried: Users,
+    /// A group in which an unknown user was seen. The server then need not search for one.
+    seen_in: BTreeMap<UserId, ConversationId>,
     watched: Users,
     wants_own: bool,
 }
@@ -63,6 +65,10 @@ impl People {
         // A merged user takes the other's name.
         self.refresh(event.merged.as_ref().map(|it| it.from));
         event.members.iter().take(PROFILES_MAX).for_each(|member| self.need_member_profile(Some(member.user_id)));
+        if !event.conversation_id.is_direct() {
+            let users = event.members.iter().take(PROFILES_MAX).map(|it| it.user_id).chain([event.sender_id]);
+            self.seen_in.extend(users.filter(|it| self.unknown.contains(it)).map(|it| (it, event.conversation_id)));
+        }
     }
 
     /// Fetches a name again, because name changes are not pushed.
@@ -97,18 +103,24 @@ impl Engine {
             self.people.unknown.remove(user);
             self.people.in_flight.insert(*user);
         }
-        self.send_command(Command::Profiles(ProfileQuery { user_ids }), InFlight::Profiles, step);
+        // The members that an app lists are those of a group on its screen.
+        let mut groups: BTreeSet<_> = self.repair.on_screen().filter(|it| !it.is_direct()).collect();
+        groups.extend(user_ids.iter().filter_map(|user| self.people.seen_in.remove(user)));
+        let mut query = SyncProfiles::new(user_ids.into_iter().map(|user| ProfileVersion::new(user, None)).collect());
+        query.conversation_ids = groups.into_iter().take(PROFILES_MAX).collect();
+        self.send_command(Command::SyncProfiles(query), InFlight::Profiles, step);
     }
 
     pub(crate) fn on_profiles(&mut self, reply: Reply, step: &mut Step<'_>) {
         // Users without a profile count as known too, or they would be requested again and again.
         let in_flight = std::mem::take(&mut self.people.in_flight);
         self.people.known.extend(&in_flight);
-        if let Reply::Profiles(list) = reply {
-            let absent = in_flight.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user));
+        if let Reply::ProfileChanges(changes) = reply {
+            let profiles: Vec<_> = changes.changed.into_iter().map(|it| it.profile).collect();
+            let absent = in_flight.iter().filter(|user| profiles.iter().all(|it| it.user_id != **user));
             self.people.withheld.extend(absent.clone());
             self.people.absent.extend(absent);
-            step.changes.push(Change::Profiles(list.users));
+            step.changes.push(Change::Profiles(profiles));
         }
     }
 

@@ -291,19 +291,19 @@ impl Engine {
 
     pub(crate) fn fetched(&mut self, id: ConversationId, query: Query, reply: Reply, step: &mut Step<'_>) {
         self.repair.in_flight.remove(&id);
+        if let Reply::HistoryPage(page) = &reply
+            && self.windows.contains_key(&id)
+        {
+            for event in &page.events {
+                self.people.need_profiles_of(event);
+                self.acknowledge(event, step);
+            }
+        }
         let Some(window) = self.windows.get_mut(&id) else { return };
         match reply {
             Reply::HistoryPage(page) => {
                 self.repair.attempts.remove(&id);
                 self.repair.alone.remove(&id);
-                for event in &page.events {
-                    self.people.need_profiles_of(event);
-                    if event.sender_id == self.user
-                        && let Some(order) = self.outbox.seen(id, &event.temp_id)
-                    {
-                        step.changes.push(crate::Change::Acked { order, event: Box::new(event.clone()) });
-                    }
-                }
                 match query {
                     Query::Newer => window.take_page(page, self.user, &mut step.changes),
                     Query::Older { before } => window.take_older(before, page, &mut step.changes),

@@ -12,11 +12,16 @@ pub struct SendingRules {
     pub has_slow_mode: bool,
     /// The conversation's own policy.
     pub encryption: EncryptionPolicy,
+    pub encryption_on: bool,
 }
 
 impl SendingRules {
     const fn of(settings: &ConversationSettings) -> Self {
-        Self { has_slow_mode: settings.slow_mode_s > 0, encryption: settings.encryption_policy() }
+        Self {
+            has_slow_mode: settings.slow_mode_s > 0,
+            encryption: settings.encryption_policy(),
+            encryption_on: settings.encryption_on,
+        }
     }
 }
 
@@ -33,14 +38,12 @@ impl KnownRules {
         self.0.get(&conversation).map(|(_, rules)| *rules).unwrap_or_default()
     }
 
-    /// Stores the rules from these settings if they are newer than the known ones, and returns whether they were.
-    fn learn(&mut self, conversation: ConversationId, settings: &ConversationSettings) -> bool {
+    /// Stores the rules from these settings if they are newer than the known ones.
+    fn learn(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
         let known = self.0.entry(conversation).or_default();
-        let is_new = known.0 < settings.seq;
-        if is_new {
+        if known.0 < settings.seq {
             *known = (settings.seq, SendingRules::of(settings));
         }
-        is_new
     }
 }
 
@@ -50,14 +53,11 @@ impl Engine {
     pub(crate) fn learn_rules(&mut self, changes: &[Change]) {
         for change in changes {
             match change {
-                Change::Settings { conversation, settings } => self.learn_settings(*conversation, settings),
+                Change::Settings { conversation, settings } => self.rules.learn(*conversation, settings),
                 Change::Take(taken) if taken.place == WindowEnd::After => {
                     for event in &taken.events {
                         if let Some(settings) = &event.settings {
-                            self.learn_settings(taken.conversation, settings);
-                        }
-                        if event.ciphertext.is_some() && event.sender_id != self.user {
-                            self.encryption_began(taken.conversation);
+                            self.rules.learn(taken.conversation, settings);
                         }
                         // After these events slow mode may no longer apply to the user, so stop waiting. If it still
                         // does, the server refuses the message again.
@@ -75,22 +75,11 @@ impl Engine {
         }
     }
 
-    fn learn_settings(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
-        if self.rules.learn(conversation, settings) && settings.encryption_on {
-            self.encryption_began(conversation);
-        }
-    }
-
-    /// Encrypts the plain texts that are already in the outbox. The store does this for messages written from now on.
-    fn encryption_began(&mut self, conversation: ConversationId) {
-        if self.rules.of(conversation).encryption.or(self.encryption) != EncryptionPolicy::Never {
-            self.outbox.encrypt_queued(conversation);
-        }
-    }
-
     /// Whether the server refuses plain text.
     pub(crate) fn requires_encryption(&self, conversation: ConversationId) -> bool {
-        self.rules.of(conversation).encryption.or(self.encryption) == EncryptionPolicy::Required
+        let rules = self.rules.of(conversation);
+        let policy = rules.encryption.or(self.encryption);
+        policy == EncryptionPolicy::Required || (rules.encryption_on && policy != EncryptionPolicy::Never)
     }
 
     /// Whether a `rate_limited` for a message may come from slow mode, rather than from the user's own limit.

@@ -15,8 +15,8 @@ use tertulia_shard_map::{ConversationId, DirectPair, EventId, Rev, Seq, SessionI
 use tertulia_wire::{
     client::{
         Ack, ClientEventKind, ClientInfo, Command, CommandId, ConversationRow, ErrorCode, ErrorReply, Event, EventPush,
-        GoAway, Hello, HistoryPage, HistoryPages, MemberRole, NewMessage, Outbound, PreviewPage, Profile, ProfileList,
-        Push, Reply, Resync, ResyncReason, RoleName, SendMessage, SessionLimits, SyncPage, Welcome,
+        GoAway, Hello, HistoryPage, HistoryPages, MemberRole, NewMessage, Outbound, PreviewPage, Profile,
+        ProfileChanges, Push, Reply, Resync, ResyncReason, RoleName, SendMessage, SessionLimits, SyncPage, Welcome,
     },
     cluster::OLDEST,
 };

@@ -35,6 +35,12 @@ pub enum ClientEvent {
     OwnProfile(Profile),
     /// Another session of this user blocked or unblocked someone.
     Block(BlockChanged),
+    /// The user has created a group or added members, and these users were not added. They may be members already.
+    /// Otherwise they need an invitation.
+    LeftOut {
+        conversation: ConversationId,
+        users: Vec<UserId>,
+    },
     /// The user's devices changed, one of them was rejected, or the user now receives encrypted messages in a group.
     /// For the local user it may mean that there are too many devices: check
     /// [`Client::keys_published`](crate::Client::keys_published).

@@ -57,10 +57,10 @@ impl Client {
     }
 
     /// Turns encryption of this conversation's texts and [files](Self::send_files) on or off. They are encrypted for
-    /// the devices of all members; mentions and reply targets stay visible to the server. Encryption turns on
-    /// automatically when an encrypted message arrives, even an unreadable one. Only this method turns it off, unless
-    /// [the policy](Self::encryption_policy) requires encryption. It affects only this device: to turn encryption on for
-    /// all members, [update](Self::update_conversation) the setting `encryption_on`.
+    /// the devices of all members; mentions and reply targets stay visible to the server. The next message also sets
+    /// the conversation's `encryption_on`, which the other members' devices follow. If the user may not set it and the
+    /// server refuses ciphertext, the message fails. Encryption cannot be turned off while that setting or
+    /// [the policy](Self::encryption_policy) requires it.
     ///
     /// # Errors
     /// If the database cannot be written.

@@ -120,11 +120,6 @@ const TAKEN: &str = "UPDATE conversations SET listed = 1, first_seq = :first, he
         name = coalesce(:name, name), left_seq = CASE WHEN :rejoined THEN NULL ELSE left_seq END \
     WHERE conversation_id = :id";
 
-/// Turns encryption on when an encrypted message arrives, even an unreadable one. Messages sent from this device do not
-/// count, because they never wait for decryption.
-const ENCRYPTS: &str = "UPDATE conversations SET encrypts = 1 WHERE conversation_id = ?1 AND encrypts = 0 AND EXISTS ( \
-        SELECT 1 FROM messages m WHERE m.conversation_id = ?1 AND m.seq >= ?2 AND m.seq <= ?3 AND m.seq > plain_seq AND m.decrypt_state = 1)";
-
 /// Marks all settings as stale by setting their `seq` to 0. They are still shown until they have been fetched again.
 const REREADING: &str = "UPDATE conversations SET settings = json_set(settings, '$.seq', 0) WHERE settings IS NOT NULL; \
     UPDATE sync_state SET rereads = 0";
@@ -268,9 +263,6 @@ impl Commit<'_> {
         if let Some(settings) = events.iter().rev().find_map(|event| event.settings.as_deref()) {
             self.settings(id, settings)?;
         }
-        if events.iter().any(|event| event.ciphertext.is_some()) {
-            self.transaction.prepare_cached(ENCRYPTS)?.execute((Id(id), count(first), count(last)))?;
-        }
         self.touched.conversation(id);
         Ok(())
     }
@@ -280,7 +272,7 @@ impl Commit<'_> {
         self.transaction.prepare_cached(held)?.execute([Id(id)])?;
         // A restored server reuses these positions for new events, so the read marks are reset.
         let read = "UPDATE conversations SET doubted = 0, read_message_no = 0, read_seq = 0, seen_seq = 0, said_delivered_seq = 0, \
-                    said_read_seq = 0, plain_seq = 0, told_id = NULL WHERE conversation_id = ?1 AND doubted = 1";
+                    said_read_seq = 0, told_id = NULL WHERE conversation_id = ?1 AND doubted = 1";
         self.transaction.prepare_cached(read)?.execute([Id(id)])?;
         let window = "UPDATE conversations SET first_seq = 0, held_seq = 0, begins_at_seq = 0, newcomer_seq = 0 WHERE conversation_id = ?1";
         self.transaction.prepare_cached(window)?.execute([Id(id)])?;
@@ -376,7 +368,7 @@ impl Commit<'_> {
     fn settings(&mut self, id: ConversationId, settings: &ConversationSettings) -> Result<(), StoreError> {
         let newer = concat!(
             "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key'), \
-                 encrypts = encrypts OR ?2 ->> 'encrypted' IS 1 OR (?2 ->> 'encryption_on' IS 1 AND ?3 > plain_seq AND ",
+                 encrypts = encrypts OR ?2 ->> 'encrypted' IS 1 OR (?2 ->> 'encryption_on' IS 1 AND ",
             policy_of!("?2"),
             " <> 'never') WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3 AND deleted_seq < ?3"
         );

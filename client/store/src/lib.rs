@@ -47,6 +47,7 @@ pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Upload
 pub use membership::{membership, merge_targets};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
 pub use outbox::{Draft, EnqueueError, FailedCommand, OUTBOX_MAX, is_encrypted_file, keep_sealed, remember_encrypted};
+pub use policy::TurningOn;
 pub use push::{PushChange, PushStatus};
 pub use query::{ConversationSummary, PAGE_MAX};
 pub use reading::{MissingKeys, Shown};

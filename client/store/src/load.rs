@@ -14,7 +14,8 @@ const CONVERSATIONS: &str = "SELECT conversation_id, peer_id, joined_seq, left_s
     said_delivered_seq, said_read_seq, min(seen_seq, coalesce(held_mark_seq, seen_seq)), \
     told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq, \
     cleared_seq, deleted_seq, coalesce(settings ->> 'slow_mode_s', 0) > 0, \
-    iif(settings ->> 'encrypted' IS 1, 'required', coalesce(settings ->> 'encryption', 'unset')) \
+    iif(settings ->> 'encrypted' IS 1, 'required', coalesce(settings ->> 'encryption', 'unset')), \
+    settings ->> 'encryption_on' IS 1 \
     FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1 OR cleared_seq > 0";
 const OUTBOX: &str =
     "SELECT place, conversation_id, temp_id, command, sealed, attempts FROM outbox WHERE failed = 0 ORDER BY place";
@@ -46,7 +47,11 @@ impl Reads<'_> {
                 row_newest: Some(seq(11)?).zip(row.get::<_, Option<Id<EventId>>>(12)?.map(|Id(id)| id)),
                 is_unconfirmed: row.get(13)?,
                 settings: seq(14)?,
-                rules: SendingRules { has_slow_mode: row.get(18)?, encryption: policy::named(row.get(19)?) },
+                rules: SendingRules {
+                    has_slow_mode: row.get(18)?,
+                    encryption: policy::named(row.get(19)?),
+                    encryption_on: row.get(20)?,
+                },
                 row_settings: seq(15)?,
                 cleared: seq(16)?,
                 deleted: seq(17)?,

@@ -6,8 +6,8 @@ use tertulia_shard_map::{ConversationId, EventId, UserId};
 use tertulia_wire::{
     ENCRYPTED_FILE_TYPE, ReactionChange,
     client::{
-        ClientEventKind, Command, ConversationKind, EncryptionPolicy, ErrorReply, FileAttachment, Format, SendMessage,
-        SettingsChange, decode_commands, encode_commands,
+        ClientEventKind, Command, ConversationChange, ConversationKind, ErrorCode, ErrorReply, FileAttachment, Format,
+        SendMessage, SettingsChange, UpdateConversation, decode_commands, encode_commands,
     },
 };
 
@@ -32,6 +32,16 @@ pub struct Draft {
     pub command: Command,
     /// Whether its content is to be encrypted before it is sent.
     pub encrypts: bool,
+}
+
+impl Draft {
+    /// The change of the settings that turns encryption on for all members.
+    pub fn encryption_on(conversation: ConversationId) -> Self {
+        let settings = Some(SettingsChange { encryption_on: Some(true), ..SettingsChange::default() });
+        let change = ConversationChange { settings, ..ConversationChange::default() };
+        let command = Command::Update(UpdateConversation::new(conversation, String::new(), change));
+        Self { conversation, command, encrypts: false }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -129,6 +139,10 @@ impl Store {
             return Ok((self.change_kept(keep, drafts)?, None));
         }
         if let Command::Send(message) = &mut command {
+            if encrypts && !message.attachments.iter().all(is_encrypted_file) {
+                let reason = "the conversation is encrypted, and an attachment is not: send it as a new file";
+                return Err(EnqueueError::Invalid(ErrorReply::new(ErrorCode::BadRequest, reason)));
+            }
             message.attachments.extend(files.iter().map(NewFile::stand_in));
         }
         command
@@ -182,7 +196,7 @@ impl Store {
         let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
         let set = "INSERT INTO conversations (conversation_id, kind, peer_id, listed, encrypts) VALUES (?1, ?2, ?3, 0, ?4) \
                    ON CONFLICT (conversation_id) DO UPDATE SET encrypts = excluded.encrypts OR settings ->> 'encrypted' IS 1, \
-                       plain_seq = held_seq, peer_id = coalesce(peer_id, excluded.peer_id)";
+                       peer_id = coalesce(peer_id, excluded.peer_id)";
         let values = (Id(conversation), conversation_kind_column(kind), peer.map(Id), encrypts);
         self.connection.prepare_cached(set)?.execute(values)?;
         Ok(())
@@ -314,15 +328,14 @@ pub fn keep_sealed(transaction: &Transaction<'_>, Order(order): Order, command: 
     Ok(())
 }
 
-/// Marks a failed plaintext command for encryption if its conversation now requires that. Returns whether it does.
+/// Marks a failed plaintext command for encryption if its conversation is now encrypted. Returns whether it does.
 fn encrypt_again(
     transaction: &Transaction<'_>,
     conversation: ConversationId,
     order: i64,
     command: &Command,
 ) -> Result<bool, StoreError> {
-    let encrypts =
-        has_content(command) && policy::of_conversation(transaction, conversation)? == EncryptionPolicy::Required;
+    let encrypts = has_content(command) && policy::encrypts(transaction, conversation)?;
     if encrypts {
         unseal(transaction, Order(order))?;
     }
@@ -362,10 +375,8 @@ fn begin(
     Ok(())
 }
 
-/// Reads through JSON, because the fields exist only with Cargo features of another crate.
 fn turns_encryption_on(settings: Option<&SettingsChange>) -> bool {
-    let settings = serde_json::json!(settings);
-    settings["encrypted"] == true || settings["encryption_on"] == true
+    settings.is_some_and(|it| it.encrypted == Some(true) || it.encryption_on == Some(true))
 }
 
 fn show(

@@ -5,7 +5,7 @@ use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
-    client::{ConversationKind, ConversationSettings, EncryptionPolicy, Kept},
+    client::{ConversationKind, ConversationSettings, Kept},
 };
 
 use crate::{
@@ -61,8 +61,8 @@ pub(crate) const SUMMARY: &str = concat!(
     "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, nullif(c.settings ->> 'title', ''), p.name) AS title, \
         c.left_seq IS NULL AS is_member, \
         c.encrypts OR ",
-    crate::policy::policy_of!("c.settings"),
-    " = 'required' AS encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
+    crate::policy::refuses_plain_text!("c.settings"),
+    " AS encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
         max(c.joined_seq, c.begins_at_seq, c.cleared_seq + (c.cleared_seq > 0)) AS joined_seq, \
         c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, \
         (SELECT o.command FROM outbox o WHERE o.conversation_id = c.conversation_id AND o.temp_id = '') AS keeping \
@@ -119,10 +119,7 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails.
     pub fn encrypts(self, id: ConversationId) -> Result<bool, StoreError> {
-        let sql = "SELECT encrypts FROM conversations WHERE conversation_id = ?1";
-        let is_on: Option<bool> =
-            self.connection.prepare_cached(sql)?.query_row([Id(id)], |row| row.get(0)).optional()?;
-        Ok(is_on == Some(true) || self.encryption_policy(id)? == EncryptionPolicy::Required)
+        Ok(crate::policy::encrypts(self.connection, id)?)
     }
 
     /// The newest known event, or 0.

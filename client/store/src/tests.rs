@@ -11,6 +11,7 @@ use rusqlite::Connection;
 use serde_json::json;
 use tertulia_client_engine::{Change, Payload, TakenEvents, WindowEnd};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Rev, Seq, UserId};
+use tertulia_wire::client::EncryptionPolicy;
 use tertulia_wire::{
     ReactionChange,
     client::{
@@ -251,19 +252,47 @@ fn edits_and_reactions_apply_once_whether_they_arrive_in_a_history_page_or_separ
 }
 
 #[test]
-fn an_encrypted_message_turns_encryption_on_unless_it_predates_an_opt_out() {
+fn the_setting_turns_encryption_on_and_ciphertext_does_not() {
     let mut store = store();
-    let sealed = |seq| event(seq, "message", json!({ "ciphertext": "sealed" }));
     let encrypts = |store: &Store| store.reads().encrypts(conversation()).expect("it is read");
-    store.commit(&[taken(vec![message(3, "plain")], None, WindowEnd::After)]).expect("committed");
+    let sealed = event(1, "message", json!({ "ciphertext": "sealed" }));
+    store.commit(&[taken(vec![sealed], None, WindowEnd::After)]).expect("committed");
     assert!(!encrypts(&store));
-    store.commit(&[taken(vec![sealed(4)], None, WindowEnd::After)]).expect("committed");
-    assert!(encrypts(&store));
+    let on = event(2, "updated", json!({ "settings": { "seq": 2, "encryption_on": true } }));
+    store.commit(&[taken(vec![on], None, WindowEnd::After)]).expect("committed");
+    store.commit(&[Change::EncryptionPolicy(EncryptionPolicy::Never)]).expect("committed");
+    assert!(encrypts(&store), "a policy does not turn it off");
     store.set_encrypts(conversation(), None, false).expect("it is kept");
-    store.commit(&[taken(vec![sealed(1), sealed(2)], Some(4), WindowEnd::Before)]).expect("committed");
-    assert!(!encrypts(&store), "these are older");
-    store.commit(&[taken(vec![sealed(5)], None, WindowEnd::After)]).expect("committed");
-    assert!(encrypts(&store));
+    assert!(!encrypts(&store));
+    store.commit(&[Change::EncryptionPolicy(EncryptionPolicy::Allowed)]).expect("committed");
+    assert!(encrypts(&store), "a device cannot opt out of the setting");
+}
+
+#[test]
+fn the_setting_is_wanted_once_and_only_where_it_can_be_set() {
+    let mut store = store();
+    let wanted = |store: &Store| store.reads().turning_on(conversation()).expect("it is read");
+    assert_eq!(wanted(&store), Some(crate::TurningOn::AfterMessage));
+    store.commit(&[taken(vec![message(1, "one")], None, WindowEnd::After)]).expect("committed");
+    for (policy, expected) in [
+        (EncryptionPolicy::Never, None),
+        (EncryptionPolicy::Required, None),
+        (EncryptionPolicy::Allowed, Some(crate::TurningOn::BeforeMessage)),
+    ] {
+        store.commit(&[Change::EncryptionPolicy(policy)]).expect("committed");
+        assert_eq!(wanted(&store), expected);
+    }
+    store.enqueue(Draft::encryption_on(conversation()), "on", 0).expect("it is queued");
+    assert_eq!(wanted(&store), None);
+}
+
+#[test]
+fn a_plain_attachment_is_refused_where_encryption_is_on() {
+    let attachment = json!({ "key": "k", "name": "a.png", "content_type": "image/png", "size_bytes": 1 });
+    let attachments = vec![serde_json::from_value(attachment).expect("an attachment")];
+    let command = Command::Send(SendMessage { to: Some(BEA), attachments, ..SendMessage::default() });
+    let refused = store().enqueue(Draft { conversation: conversation(), command, encrypts: true }, "t1", 0);
+    assert!(matches!(refused, Err(crate::EnqueueError::Invalid(it)) if it.message.contains("is encrypted")));
 }
 
 #[test]

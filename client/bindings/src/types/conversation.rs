@@ -154,7 +154,7 @@ pub struct Profile {
     /// Whether others see when the user is online. None if the server does not say.
     #[uniffi(default = None)]
     pub shares_presence: Option<bool>,
-    /// Only in the user's own profile. None means everybody.
+    /// Only in the user's own profile. None, from a server of 0.6.0, means everybody.
     #[uniffi(default = None)]
     pub who_adds_me: Option<WhoAddsMe>,
     /// The app's own JSON object, as text.

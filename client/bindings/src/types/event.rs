@@ -59,6 +59,9 @@ pub enum ChangeEvent {
     BackupReplaced,
     /// The backup is full. New keys exist only on this device.
     BackupFull,
+    /// The user has created a group or added members, and these users were not added. They may be members already.
+    /// Otherwise they need an invitation.
+    LeftOut { conversation_id: String, user_ids: Vec<String> },
     /// The disk is full or failing. The client retries.
     StorageFailed { reason: String },
     /// The subscriber fell behind and events were dropped. Reload everything on screen.
@@ -86,6 +89,10 @@ impl From<ClientEvent> for ChangeEvent {
             ClientEvent::BackupReplaced => Self::BackupReplaced,
             ClientEvent::BackupFull => Self::BackupFull,
             ClientEvent::StorageFailed { reason } => Self::StorageFailed { reason },
+            ClientEvent::LeftOut { conversation, users } => Self::LeftOut {
+                conversation_id: conversation.to_string(),
+                user_ids: users.iter().map(|it| it.text()).collect(),
+            },
             ClientEvent::Missed => Self::Missed,
         }
     }

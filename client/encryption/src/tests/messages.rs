@@ -39,8 +39,6 @@ fn all_devices_of_both_users_can_decrypt_and_the_server_cannot() {
         phone.fetch(&mut server);
         phone.take(&[&event]);
         assert_eq!(phone.texts(direct()), some(&["hola, ¿qué tal?"]));
-        let conversation = phone.store.reads().conversation(direct()).unwrap().unwrap();
-        assert!(conversation.encrypts, "what was encrypted once stays so");
         assert_eq!(phone.store.reads().search("qué", 10).unwrap().len(), 1);
     }
     let answer = bea.send(&mut server, direct(), &[ANA, BEA], "bien", 2);
@@ -52,17 +50,16 @@ fn all_devices_of_both_users_can_decrypt_and_the_server_cannot() {
 }
 
 #[test]
-fn an_undecryptable_message_still_turns_encryption_on() {
+fn an_undecryptable_message_says_why_and_does_not_turn_encryption_on() {
     let mut server = Server::default();
     let mut ana = Phone::new(&mut server, ANA);
     let readable = ana.send(&mut server, direct(), &[ANA, BEA], "hola", 1);
     let unreadable = Event { ciphertext: Some("of another client".into()), ..readable.clone() };
     for (event, state) in [(readable, DecryptState::KeyMissing), (unreadable, DecryptState::Failed)] {
         let mut new = Phone::new(&mut server, BEA);
-        assert!(!new.store.reads().encrypts(direct()).unwrap());
         new.take(&[&event]);
         assert_eq!(new.messages(direct()), [(None, state)]);
-        assert!(new.store.reads().encrypts(direct()).unwrap(), "{state:?}");
+        assert!(!new.store.reads().encrypts(direct()).unwrap(), "{state:?}");
     }
 }
 

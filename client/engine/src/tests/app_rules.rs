@@ -138,8 +138,12 @@ fn a_new_device_fetches_previews_of_its_newest_conversations_before_it_syncs() {
     answer(&mut rig, is_previews, Reply::PreviewPage(PreviewPage::new(rows, false)));
     assert!(rig.changes.iter().any(|it| matches!(it, Change::Rows { rows, rev: Rev::ZERO } if rows.len() == 1)));
     assert_eq!(taken(&mut rig), [0; 0], "a shortened message is not stored");
-    let users = vec![Profile::bare(BEA)];
-    answer(&mut rig, |it| matches!(it, Command::Profiles(_)), Reply::Profiles(ProfileList { users }));
+    let users = vec![tertulia_wire::client::VersionedProfile::new(Profile::bare(BEA), 1)];
+    answer(
+        &mut rig,
+        |it| matches!(it, Command::SyncProfiles(_)),
+        Reply::ProfileChanges(ProfileChanges::new(users, Vec::new())),
+    );
     assert!(!asks(&rig, is_sync_from_the_beginning) && rig.engine.wakes_at() > Some(rig.now));
     let page =
         HistoryPage { conversation_id, events: vec![event(1, BEA, "b")], has_more: false, last_seq: Seq::new(1) };

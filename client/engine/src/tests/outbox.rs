@@ -185,3 +185,35 @@ fn a_background_flush_waits_for_keys_and_ends_at_once_if_sign_in_fails() {
     rig.wait(1);
     assert_eq!((rig.now, rig.notices.last()), (Moment::from_ms(3_000), Some(&Notice::Flushed { settled: false })));
 }
+
+#[test]
+fn the_daily_limit_of_new_people_fails_a_direct_message() {
+    let mut rig = Rig::online(0);
+    rig.enqueue(1, "1");
+    let limit = tertulia_wire::client::ErrorReply::new(ErrorCode::RateLimited, "today").with_retry_after_ms(3_600_000);
+    let sent = rig.take_messages();
+    rig.answer(sent[0].0, Reply::Error(limit));
+    assert!(rig.changes.iter().any(|it| matches!(it, Change::Failed { order: Order(1), .. })));
+}
+
+#[test]
+fn whoever_adds_members_is_told_who_was_left_out() {
+    let (group, carla) = (ConversationId::from_u128(7), UserId::from_u128(3));
+    let mut joined = Event { conversation_id: group, kind: ClientEventKind::Joined, ..event(1, ANA, "add") };
+    joined.members = vec![MemberRole { user_id: BEA, role: RoleName::Member }];
+    let some = Reply::Ack(tertulia_wire::client::Ack { temp_id: "add".into(), message: joined });
+    for (reply, users) in [(some, vec![carla]), (error(ErrorCode::Forbidden), vec![BEA, carla])] {
+        let mut rig = Rig::online(0);
+        let add = tertulia_wire::client::MembersChange::new(group, "add".into(), vec![BEA, carla]);
+        let payload = Payload::Ready(Box::new(Command::AddMembers(add)));
+        rig.take(Input::Enqueued(OutboxCommand {
+            order: Order(1),
+            conversation: group,
+            temp_id: "add".into(),
+            payload,
+        }));
+        let id = rig.sent.iter().find(|(_, it)| matches!(it, Command::AddMembers(_))).expect("it is sent").0;
+        rig.answer(id, reply);
+        assert!(rig.notices.contains(&Notice::LeftOut { conversation: group, users }));
+    }
+}

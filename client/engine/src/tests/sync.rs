@@ -112,7 +112,7 @@ fn profiles_of_users_named_in_an_event_are_fetched_once() {
     let (carla, dora) = (UserId::from_u128(3), UserId::from_u128(4));
     let asked = |rig: &Rig| {
         let queries = rig.sent.iter().filter_map(|(_, command)| match command {
-            Command::Profiles(query) => Some(query.user_ids.clone()),
+            Command::SyncProfiles(query) => Some(query.users.iter().map(|it| it.user_id).collect::<Vec<_>>()),
             _ => None,
         });
         queries.collect::<Vec<_>>()
@@ -123,9 +123,9 @@ fn profiles_of_users_named_in_an_event_are_fetched_once() {
     rig.push(Push::ConversationChanged(EventPush { event: joined }));
     assert_eq!(asked(&rig), [[carla]]);
     assert!(!rig.engine.is_settled(), "who is told of her is told her name");
-    let id = rig.sent.iter().find(|(_, command)| matches!(command, Command::Profiles(_))).expect("just seen").0;
+    let id = rig.sent.iter().find(|(_, command)| matches!(command, Command::SyncProfiles(_))).expect("just seen").0;
     rig.sent.clear();
-    rig.answer(id, Reply::Profiles(ProfileList { users: Vec::new() }));
+    rig.answer(id, Reply::ProfileChanges(ProfileChanges::new(Vec::new(), Vec::new())));
     rig.take(Input::Met(vec![ANA, carla, dora]));
     assert_eq!(asked(&rig), [[dora]], "who is known, or unknown to the server, is not asked for again");
 }
@@ -136,8 +136,10 @@ fn a_missing_profile_is_requested_once_more_when_its_user_sends_a_message() {
     rig.take(Input::Stage(Stage::Foreground));
     rig.send_hello(0);
     let answer_without_profile = |rig: &mut Rig| {
-        let query = std::mem::take(&mut rig.sent).into_iter().find(|(_, it)| matches!(it, Command::Profiles(_)));
-        query.map(|(id, _)| rig.answer(id, Reply::Profiles(ProfileList { users: Vec::new() }))).is_some()
+        let query = std::mem::take(&mut rig.sent).into_iter().find(|(_, it)| matches!(it, Command::SyncProfiles(_)));
+        query
+            .map(|(id, _)| rig.answer(id, Reply::ProfileChanges(ProfileChanges::new(Vec::new(), Vec::new()))))
+            .is_some()
     };
     rig.take(Input::Met(vec![BEA]));
     assert!(answer_without_profile(&mut rig));
@@ -190,4 +192,13 @@ fn a_receipt_that_arrives_before_its_conversations_row_is_applied_after_it() {
     rig.answer(id, Reply::SyncPage(page));
     let mut after_rows = rig.changes.iter().skip_while(|it| !matches!(it, Change::Rows { .. }));
     assert!(after_rows.any(|it| matches!(it, Change::Receipt(_))), "{:?}", rig.changes);
+}
+
+#[test]
+fn a_request_for_a_members_profile_names_the_group() {
+    let mut rig = Rig::online(0);
+    let group = ConversationId::from_u128(7);
+    let message = Event { conversation_id: group, ..event(1, UserId::from_u128(3), "c1") };
+    rig.push(Push::New(NewMessage { message }));
+    assert!(rig.sent.iter().any(|(_, it)| matches!(it, Command::SyncProfiles(it) if it.conversation_ids == [group])));
 }

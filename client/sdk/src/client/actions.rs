@@ -59,7 +59,8 @@ impl Client {
         self.send_message(conversation, SendMessage { content: Some(text.to_owned()), ..SendMessage::default() })
     }
 
-    /// Sends a message with any fields. This method sets `conversation_id`, `to` and `temp_id`.
+    /// Sends a message with any fields. This method sets `conversation_id`, `to` and `temp_id`. Where encryption is on,
+    /// attachments that were uploaded in plain are refused: use [`queue_files`](Self::queue_files).
     ///
     /// # Errors
     /// If the server would refuse the message, the outbox is full, or the database cannot be written.
@@ -137,8 +138,8 @@ impl Client {
     /// target conversation is.
     ///
     /// # Errors
-    /// If the message is not on this device or cannot be read here, if it has an encrypted file and the target is not
-    /// encrypted, or as for [`send`](Self::send).
+    /// If the message is not on this device or cannot be read here, if its files are encrypted and the target is
+    /// not or the reverse, or as for [`send`](Self::send).
     pub fn forward(&self, id: MessageId, to: ConversationId) -> Result<MessageId, ClientError> {
         let (message, mut copy) = self.copy_of(id, to)?;
         let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
@@ -222,7 +223,8 @@ impl Client {
 
     // --- groups ---
 
-    /// Creates a group. This also works offline.
+    /// Creates a group. This also works offline. [`ClientEvent::LeftOut`](crate::ClientEvent::LeftOut) names those who do
+    /// not get in.
     ///
     /// # Errors
     /// As for [`send`](Self::send).
@@ -261,7 +263,7 @@ impl Client {
         self.enqueue(conversation_id, Command::Rename(rename)).map(|_| ())
     }
 
-    /// Adds members to a group.
+    /// Adds members to a group. [`ClientEvent::LeftOut`](crate::ClientEvent::LeftOut) names those who do not get in.
     ///
     /// # Errors
     /// As for [`send`](Self::send).

@@ -168,7 +168,7 @@ impl Client {
         }
     }
 
-    /// Fetches a user's profile. Returns `None` if the user has never signed in.
+    /// Fetches a user's profile. Returns `None` if the user is a stranger, or has never signed in.
     ///
     /// # Errors
     /// If there is no connection.

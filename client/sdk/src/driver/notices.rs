@@ -42,6 +42,7 @@ impl Driver {
                 }
                 return;
             }
+            Notice::LeftOut { conversation, users } => ClientEvent::LeftOut { conversation, users },
             Notice::OwnProfile(profile) => ClientEvent::OwnProfile(profile),
             Notice::Block(block) => {
                 self.encrypter.blocks_changed();

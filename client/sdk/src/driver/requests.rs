@@ -2,8 +2,8 @@
 
 use std::sync::mpsc as reply;
 
-use tertulia_client_engine::{Effect, Input, Order, Reachability, RequestFailure, Stage, Ticket};
-use tertulia_client_store::{Draft, EnqueueError, MessageId, NewFile};
+use tertulia_client_engine::{Effect, Input, OPTIONAL_PREFIX, Order, Reachability, RequestFailure, Stage, Ticket};
+use tertulia_client_store::{Draft, EnqueueError, MessageId, NewFile, TurningOn};
 use tertulia_shard_map::{ConversationId, DeviceId};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 use tokio::{sync::mpsc::UnboundedSender, time::Instant};
@@ -90,6 +90,14 @@ impl Requests {
 }
 
 impl Driver {
+    /// If this fails, the next message tries again.
+    fn set_encryption_on(&mut self, conversation: ConversationId, now_ms: i64, effects: &mut Vec<Effect>) {
+        let temp_id = format!("{OPTIONAL_PREFIX}{}", ulid::Ulid::generate());
+        if let Ok((command, _)) = self.store.enqueue(Draft::encryption_on(conversation), &temp_id, now_ms) {
+            self.step(Input::Enqueued(command), effects);
+        }
+    }
+
     pub(super) fn requested(&mut self, request: Request, effects: &mut Vec<Effect>) {
         // Errors in sending an answer are ignored: the caller has stopped waiting.
         match request {
@@ -112,7 +120,15 @@ impl Driver {
                 let conversation = draft.conversation;
                 let always = self.setup.always_encrypt;
                 let encrypts = self.store.reads().encrypts(conversation).map(|encrypts| encrypts || always);
+                let is_message = matches!(draft.command, Command::Send(_) | Command::Edit(_));
+                let mut turning_on = None;
                 let enqueued = encrypts.map_err(EnqueueError::from).and_then(|encrypts| {
+                    if encrypts && is_message {
+                        turning_on = self.store.reads().turning_on(conversation)?;
+                    }
+                    if turning_on == Some(TurningOn::BeforeMessage) {
+                        self.set_encryption_on(conversation, now_ms, effects);
+                    }
                     self.store.enqueue_with_files(Draft { encrypts, ..*draft }, &files, &temp_id, now_ms)
                 });
                 match &enqueued {
@@ -128,6 +144,9 @@ impl Driver {
                     self.touched.conversation(conversation);
                     let order = command.order;
                     self.step(Input::Enqueued(command), effects);
+                    if turning_on == Some(TurningOn::AfterMessage) {
+                        self.set_encryption_on(conversation, now_ms, effects);
+                    }
                     (order, message)
                 }));
             }

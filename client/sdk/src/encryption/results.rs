@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tertulia_client_encryption::{DeviceKeys, EncryptionError, Received, SendStatus};
+use tertulia_client_engine::is_daily_limit;
 use tertulia_client_store::Store;
 use tertulia_shard_map::UserId;
 use tertulia_wire::client::{ErrorCode, ErrorReply};
@@ -42,6 +43,9 @@ impl Encrypter {
                     Ok(devices) => {
                         self.store_device_lists(&users, &devices, store, now_ms)?;
                         self.looked_for_questions(true);
+                    }
+                    Err(RestError::Refused(error)) if is_daily_limit(&error) && self.give_up_on(&users, &error) => {
+                        self.give_up_questions(store);
                     }
                     Err(error) => self.not_answered(error, store),
                 }

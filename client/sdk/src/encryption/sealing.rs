@@ -69,6 +69,16 @@ impl Encrypter {
         }
     }
 
+    /// Fails the direct messages to these users for good, and returns whether there were any.
+    pub(super) fn give_up_on(&mut self, users: &[UserId], error: &ErrorReply) -> bool {
+        let is_to_them = |it: &mut Waiting| peer_of(&it.command).is_some_and(|peer| users.contains(&peer));
+        let refused: Vec<Order> = self.waiting.extract_if(.., is_to_them).map(|it| it.order).collect();
+        for &order in &refused {
+            self.fail(order, SealFailure::Never(error.clone()));
+        }
+        !refused.is_empty()
+    }
+
     pub(super) fn seal_what_waits(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
         if self.is_removed && !self.waiting.is_empty() {
             self.give_up_sealing(&removed());

@@ -11,8 +11,8 @@ use serde_json::json;
 use tertulia_shard_map::{DirectPair, EventId, Level, Rev, SessionId, UserId};
 use tertulia_wire::{
     client::{
-        Ack, Command, ErrorCode, ErrorReply, Format, Profile, ProfileList, Reply, SendMessage, SessionLimits, SyncPage,
-        Welcome, decode_commands, encode_reply,
+        Ack, Command, ErrorCode, ErrorReply, Format, Profile, ProfileChanges, ProfileList, Reply, SendMessage,
+        SessionLimits, SyncPage, Welcome, decode_commands, encode_reply,
     },
     cluster::OLDEST,
 };
@@ -126,6 +126,7 @@ fn answer(command: Command, level: Level) -> Reply {
             badge: None,
         }),
         Command::Profiles(_) => Reply::Profiles(ProfileList { users: Vec::new() }),
+        Command::SyncProfiles(_) => Reply::ProfileChanges(ProfileChanges::new(Vec::new(), Vec::new())),
         Command::Send(message) => acked(&message),
         _ => Reply::Error(ErrorReply::new(ErrorCode::NotFound, "this server knows nothing")),
     }

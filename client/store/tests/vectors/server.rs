@@ -190,6 +190,7 @@ impl Server {
                 return ("conversation", info);
             }
             "conversation:keep" => return ("kept", json!({ "conversation_id": id, "kept": { "version": 1 } })),
+            "profile:sync" => return ("profile:changes", json!({ "changed": [] })),
             "profile:get" => return ("profile:list", json!({ "users": [] })),
             "conversation:previews" => return ("preview:page", json!({ "conversations": [], "has_more": false })),
             "ping" => return ("pong", json!({})),

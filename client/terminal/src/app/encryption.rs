@@ -124,7 +124,7 @@ impl App {
                 self.show_notice(if encrypts {
                     "messages here are encrypted from now on; /verify compares keys"
                 } else {
-                    "your messages here are not encrypted any more, until an encrypted one arrives"
+                    "your messages here are not encrypted any more"
                 });
                 if let Some(thread) = self.thread.as_ref().filter(|thread| thread.id == conversation) {
                     effects.push(thread.read());

@@ -36,6 +36,10 @@ impl App {
                     format!("{name} is not blocked")
                 });
             }
+            ClientEvent::LeftOut { users, .. } => {
+                let names: Vec<String> = users.into_iter().map(|user| self.people.name(user)).collect();
+                self.show_error(format!("not added: {}; /invite makes an invitation", names.join(", ")));
+            }
             ClientEvent::StorageFailed { reason } => {
                 self.show_error(format!("cannot save to disk: {reason}"));
             }

@@ -14,6 +14,9 @@ impl EffectWorker {
                     Some(peer) => drop(client.set_encrypted_with(peer, encrypts)?),
                     None => client.set_encrypted(conversation, encrypts)?,
                 }
+                if !encrypts && client.conversation(conversation)?.is_some_and(|it| it.encrypts) {
+                    return Err(Failure("encryption is on for all members here, and stays on".into()));
+                }
                 RequestResult::Encrypts { conversation, encrypts }
             }
             Effect::ReadVerifications(users) => return self.verifications(users),

@@ -61,13 +61,17 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     // This device may not have known yet that the conversation requires encryption.
     if (message.status, message.decrypt_state) == (MessageStatus::Failed, DecryptState::NotEncrypted)
         && session.flush(arguments.wait)
-        && client.encryption_policy(conversation)? == tertulia_client::EncryptionPolicy::Required
+        && client.conversation(conversation)?.is_some_and(|it| it.encrypts)
         && let Some(order) = client.order_of(id)?
     {
         let changes = client.changes();
         client.retry(order)?;
         client.set_stage(Stage::Foreground);
         message = wait(&session, id, changes, timeout)?;
+    }
+    // The setting `encryption_on` follows the first message of a direct conversation.
+    if message.status != MessageStatus::Pending && message.decrypt_state != DecryptState::NotEncrypted {
+        session.flush(arguments.wait);
     }
     let is_json = arguments.output.json;
     if is_json {

@@ -10,8 +10,8 @@ use tertulia_wire::{
     EventRecord,
     client::{
         Ack, Command, ConversationKind, ConversationRow, ErrorCode, ErrorReply, Event as ClientEvent, HistoryFrom,
-        HistoryPage, HistoryPages, HistoryQuery, NewMessage, Outbound, Profile, ProfileList, Push, Receipt,
-        Reply as ClientReply, Resync, ResyncReason, SendMessage, SessionLimits, SyncPage, SyncQuery, Welcome,
+        HistoryPage, HistoryPages, HistoryQuery, NewMessage, Outbound, Profile, ProfileChanges, ProfileList, Push,
+        Receipt, Reply as ClientReply, Resync, ResyncReason, SendMessage, SessionLimits, SyncPage, SyncQuery, Welcome,
     },
     cluster::{Action, Append, Appended, Authority, InboxRow, Mark, Marked},
 };
@@ -173,6 +173,9 @@ impl World {
                     }
                 }
                 self.answer_device(origin, ClientReply::HistoryPages(HistoryPages { pages }));
+            }
+            Command::SyncProfiles(_) => {
+                self.answer_device(origin, ClientReply::ProfileChanges(ProfileChanges::new(Vec::new(), Vec::new())))
             }
             Command::Profiles(_) => {
                 self.answer_device(origin, ClientReply::Profiles(ProfileList { users: Vec::new() }))
