@@ -73,7 +73,9 @@ impl Phone {
         let wanted: Vec<_> = texts.iter().map(|text| (Some((*text).to_owned()), DecryptState::Decrypted)).collect();
         self.client.show(conversation);
         eventually(&format!("{} to show {texts:?}", self.login.name), async || {
-            (self.texts(conversation) == wanted).then_some(())
+            // The setting that makes the others encrypt follows the first message of a direct conversation.
+            let encrypts = self.client.conversation(conversation).unwrap().is_some_and(|it| it.encrypts);
+            (encrypts && self.texts(conversation) == wanted).then_some(())
         })
         .await;
     }
@@ -123,7 +125,6 @@ async fn all_member_devices_decrypt_direct_and_group_messages() {
     let first = ana.client.send_to(bea.user(), "hola").unwrap();
     for phone in [&ana, &tablet, &bea, &laptop] {
         phone.shows(conversation, &["hola"]).await;
-        assert!(phone.client.conversation(conversation).unwrap().unwrap().encrypts, "also there from now on");
     }
     bea.client.send(conversation, "¿qué tal?").unwrap();
     for phone in [&ana, &tablet, &bea, &laptop] {
