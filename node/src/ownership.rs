@@ -157,7 +157,12 @@ impl Ownership {
         while let Some(TakeOverStep { store, wanted, taken, rest }) = takes.next().await {
             let (taken, cursors) = match taken {
                 Ok(taken) => taken,
-                Err(error @ (StoreError::Foreign(_) | StoreError::HasTeams | StoreError::Migration(_))) => {
+                Err(
+                    error @ (StoreError::Foreign(_)
+                    | StoreError::HasTeams
+                    | StoreError::MissingKeys(_)
+                    | StoreError::Migration(_)),
+                ) => {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
                 }
                 // `cluster::upgrade` converts the store, or says why it does not.

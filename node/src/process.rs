@@ -16,6 +16,7 @@ use tertulia_runtime::{
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
 };
+use tertulia_shard_map::{Incarnation, NodeId};
 use tertulia_wire::cluster::{Check, LEVEL, ProcessReport};
 use tokio::{net::TcpListener, sync::mpsc};
 
@@ -62,7 +63,7 @@ use crate::{
     metrics,
     ownership::{self, Ownership},
     service::{Load, NodeService, Parts, begin_cluster, inspect_store},
-    store::{Stores, Writer, cache},
+    store::{Store, Stores, UnsetKeys, Writer, cache},
 };
 
 /// The most pending notifications on one node. Further ones are read from the stores later.
@@ -83,8 +84,19 @@ async fn dry_run(config: &Config) -> anyhow::Result<Vec<Check>> {
     Alerts::new(&config.monitor)?;
     let mut checks = vec![redis_client(&config.redis)?.check_presence().await];
     for (id, store) in &config.stores {
-        let dsn = Dsn::parse(store.dsn.expose()).map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))?;
+        let unusable = |error| Unusable::value(format!("stores.{id}.dsn"), error);
+        let dsn = Dsn::parse(store.dsn.expose()).map_err(unusable)?;
         checks.extend(check_store(&format!("store {id}"), &dsn, StoreUse::Sole, config.cluster.slots).await);
+        let nobody = Writer { node: NodeId::new(0), incarnation: Incarnation::ZERO };
+        let store = Store::configured(*id, store, nobody, 1).map_err(unusable)?.with_unset_keys(UnsetKeys::of(config));
+        let unread = |error| {
+            vec![Check::problem("upgrade", format!("store {id} cannot be read: {error}"), "run this check again")]
+        };
+        match store.missing_keys().await {
+            // The check of the store has reported that.
+            Err(_) if checks.iter().any(Check::has_failed) => {}
+            found => checks.extend(found.unwrap_or_else(unread)),
+        }
     }
     Ok(checks)
 }

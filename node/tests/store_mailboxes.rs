@@ -228,6 +228,7 @@ async fn pagination_of_the_inbox_and_of_unnotified_rows_skips_nothing() {
 
 #[tokio::test]
 async fn presence_is_shared_only_between_contacts_who_neither_block_nor_hide_it() {
+    use tertulia_node::store::Sharing::{IfAccepted, No, Yes};
     let cluster = Cluster::builder().start_servers().await;
     let (store, mut lane) = owner(&cluster).await;
     let watch_pairs =
@@ -235,16 +236,19 @@ async fn presence_is_shared_only_between_contacts_who_neither_block_nor_hide_it(
     let seen = async || {
         Vec::from_iter(store.presence_is_shared(&watch_pairs).await.expect("the store answers").into_iter().flatten())
     };
-    assert_eq!(seen().await, [false, false], "strangers");
-    let rows = vec![stored(direct_row(BEA, 1, 5), 1), stored(direct_row(CARO, 1, 5), 2)];
-    lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
-    assert_eq!(seen().await, [true, true]);
+    assert_eq!(seen().await, [No, No], "strangers");
+    for (accepts, expected) in [(false, IfAccepted), (true, Yes)] {
+        let mut rows = vec![stored(direct_row(BEA, 1, 5), 1), stored(direct_row(CARO, 1, 5), 2)];
+        rows.iter_mut().for_each(|(_, _, it)| it.row.fields.change(|fields| fields.accepts = accepts));
+        lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
+        assert_eq!(seen().await, [expected; 2]);
+    }
 
     let key = |other| BlockKey { slot: SLOT, user: ANA, other };
     let block = |by_user, by_other| StoredBlock { by_user, by_other };
     let blocks = vec![(key(BEA), block(true, false)), (key(CARO), block(false, true))];
     lane.fold(&FoldBatch { blocks, ..batch() }).await.expect("folds");
-    assert_eq!(seen().await, [false, false]);
+    assert_eq!(seen().await, [No, No]);
     let found = store.load_blocks(&[key(CARO), key(ANA), key(BEA)]).await.expect("the store answers");
     assert_eq!(found, [block(false, true), block(false, false), block(true, false)]);
     let page = store.blocks_page(SLOT, EPOCH, ANA, None, 10).await.expect("the store answers");
@@ -258,10 +262,10 @@ async fn presence_is_shared_only_between_contacts_who_neither_block_nor_hide_it(
 
     let blocks = [BEA, CARO].map(|other| (key(other), block(false, false))).to_vec();
     lane.fold(&FoldBatch { blocks, ..batch() }).await.expect("folds");
-    assert_eq!(seen().await, [true, true]);
+    assert_eq!(seen().await, [Yes, Yes]);
     let hidden = profile(false, NameFrom::Token);
     lane.fold(&FoldBatch { profiles: vec![(SLOT, hidden)], ..batch() }).await.expect("folds");
-    assert_eq!(seen().await, [false, false]);
+    assert_eq!(seen().await, [No, No]);
 }
 
 fn profile(shares_presence: bool, name_from: NameFrom) -> StoredProfile {

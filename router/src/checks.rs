@@ -4,10 +4,7 @@ use std::{path::Path, time::Duration};
 
 use tertulia_connect::RedisClient;
 use tertulia_runtime::{config::Config, reload::Live, report::check_expiry, rpc::Endpoint, setup::Setup};
-use tertulia_wire::{
-    client::PublicField,
-    cluster::{Check, ProcessFacts},
-};
+use tertulia_wire::cluster::{Check, ProcessFacts};
 use tokio::time::{sleep, timeout};
 
 use crate::{attachments::Attachments, auth::Verifier, edge::ClientTls, session::Registry};
@@ -46,7 +43,7 @@ impl Checks {
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
         checks
             .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
-        checks.extend(self.check_profiles().chain(self.config.former_defaults()));
+        checks.extend(self.config.former_defaults());
         checks
     }
 
@@ -77,15 +74,5 @@ impl Checks {
             false => "renew the certificate in router.tls_cert_file and router.tls_key_file",
         };
         Some(check_expiry("client TLS", self.client_tls.as_ref()?.expires_at(), fix))
-    }
-
-    fn check_profiles(&self) -> impl Iterator<Item = Check> {
-        let (profiles, moderation) = (&self.config.profiles, &self.config.moderation);
-        let are_names_free = !profiles.is_locked(PublicField::Name) && !moderation.hook.names;
-        let lock = "remove \"name\" from profiles.users_edit, or set moderation.hook.names";
-        let names = || Check::warning("names", "users can take any name, such as Support", lock);
-        let pictures =
-            || Check::warning("pictures", "a picture on any host can track its viewers", "set profiles.picture_hosts");
-        are_names_free.then(names).into_iter().chain(profiles.picture_hosts.is_none().then(pictures))
     }
 }

@@ -33,6 +33,7 @@ pub mod limits;
 pub mod metrics;
 pub mod moderation;
 pub mod origin;
+mod outgoing;
 mod page;
 mod personal;
 pub mod pipe;

@@ -123,7 +123,7 @@ pub fn describe() {
         RESYNCS,
         "Resync requests sent to sessions, by {reason}: overflow (slow client), owner_changed or following (of a room)"
     );
-    describe_counter!(STRANGERS, "Strangers left out of requests, by {approach}: look_up or reach");
+    describe_counter!(STRANGERS, "Strangers left out of requests, by {approach}: look_up, know, contact or reach");
     describe_counter!(SANCTIONS, "Sanctions, by {kind} and {change}: imposed or lifted");
     describe_counter!(
         SCREENED,

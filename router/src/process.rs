@@ -122,7 +122,7 @@ pub async fn start(
     let policy = policy(tuning, setup.slots);
     let drain = Duration::from_millis(tuning.drain_ms);
     let routes = Routes::new();
-    routes.set_encryption_policy(config.conversations.encryption);
+    routes.set_encryption_policy(config.conversation_rules().encryption);
     let registry = Registry::new();
     let (detacher, ended) = Detacher::new(tuning.sessions_max);
     let redis = redis_client(&config.redis)?;

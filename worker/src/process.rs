@@ -129,7 +129,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             receipts: receipts.clone(),
             texts: Texts::new(&config.push),
             budget: SilentBudget::new(redis.clone()),
-            picture_hosts: config.picture_hosts(),
+            picture_hosts: config.profiles.picture_hosts().to_vec(),
             recent: Recent::default(),
         });
         let settler = notifier.clone();

@@ -14,9 +14,9 @@ use unicode_segmentation::UnicodeSegmentation as _;
 #[non_exhaustive]
 pub enum AllowedReactions {
     /// Any text.
-    #[default]
     Any,
     /// One emoji.
+    #[default]
     Emoji,
     /// Those in `reaction_list`.
     Listed,

@@ -41,6 +41,9 @@ settings! {
         /// The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`.
         #[serde(skip_serializing_if = "Option::is_none")]
         key: Option<String>,
+        /// Whether the back end has set `picture_url`. Any other picture is shown only if its host is listed.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        picture_from_app: bool,
     }
     /// A change to a conversation's settings. Omitted fields keep their values.
     change SettingsChange at "change.settings.";
@@ -117,8 +120,8 @@ settings! {
     /// The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`.
     #[set(groups: BackEnd, direct: BackEnd, scope: Encryption)]
     encryption: EncryptionPolicy = EncryptionPolicy::Unset;
-    /// Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it
-    /// off.
+    /// Whether the members' devices encrypt. The server then refuses their plain text, but not the back end's. Only the
+    /// back end turns it off.
     #[set(groups: Members, direct: Members, scope: Encryption)]
     encryption_on: bool = false;
     /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot
@@ -156,7 +159,7 @@ settings! {
     belongs_to: UserId = NOBODY, omitted if "is_nobody";
     /// The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    reactions: AllowedReactions = AllowedReactions::Any, omitted if "is_default";
+    reactions: AllowedReactions = AllowedReactions::Emoji;
     /// Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     reaction_list: Vec<String> = Vec::new(), checked by check_reactions,
@@ -203,7 +206,7 @@ fn is_nobody(user: &UserId) -> bool {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum EncryptionPolicy {
-    /// A conversation follows the cluster. If neither has a policy, any member can send ciphertext.
+    /// The conversation follows the cluster.
     #[default]
     Unset,
     /// The server refuses ciphertext.
@@ -267,13 +270,16 @@ impl ConversationSettings {
 
     /// The conversation's own policy, which takes precedence over the cluster's.
     pub const fn encryption_policy(&self) -> EncryptionPolicy {
-        if self.encrypted {
-            return EncryptionPolicy::Required;
+        if self.encrypted { EncryptionPolicy::Required } else { self.encryption }
+    }
+
+    /// Whether the server refuses members' plain text, under this policy of the cluster.
+    pub const fn needs_ciphertext(&self, of_cluster: EncryptionPolicy) -> bool {
+        match self.encryption_policy().or(of_cluster) {
+            EncryptionPolicy::Required => true,
+            EncryptionPolicy::Allowed => self.encryption_on,
+            EncryptionPolicy::Never | EncryptionPolicy::Unset => false,
         }
-        if !self.encryption.is_unset() {
-            return self.encryption;
-        }
-        EncryptionPolicy::Unset
     }
 }
 
@@ -364,6 +370,9 @@ pub struct Invitation {
     /// The invitation is valid while this user may add members. An id of 26 zeros means the app.
     pub created_by: UserId,
     pub expires_at_ms: i64,
+    /// The event that made it. It admits nobody who was removed after that. 0 if the event is not known.
+    #[serde(default)]
+    pub seq: Seq,
 }
 
 impl Invitation {

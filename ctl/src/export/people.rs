@@ -31,8 +31,13 @@ pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN
 
 /// A user's line. Fields with default values are omitted.
 pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Result<Line> {
+    let fields = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
+    let who_adds_me = fields.who_adds();
     let ProfileFields {
-        who_adds_me,
+        who_adds_me: _,
+        chose_who_adds: _,
+        chose_name: _,
+        avatar_from_app: _,
         custom,
         sign_outs,
         sanctions,
@@ -44,7 +49,7 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
         team,
         teamless,
         bot,
-    } = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
+    } = fields;
     left_out.add("users' lists of signed-out tokens", u64::from(!sign_outs.is_empty()));
     left_out.add("grants for rooms", grants.all().len() as u64);
     let (name, is_own): (Option<String>, bool) = (row.try_get(1)?, row.try_get(2)?);
@@ -54,7 +59,7 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
         name,
         avatar_url: row.try_get(3)?,
         shares_presence: Some(row.try_get(4)?).filter(|shares: &bool| !shares),
-        who_adds_me: Some(who_adds_me).filter(|who| *who != WhoAddsMe::Everybody),
+        who_adds_me: Some(who_adds_me).filter(|who| *who != WhoAddsMe::Contacts),
         disabled: row.try_get::<_, bool>(5)?.then_some(true),
         custom: Some(custom).filter(|custom| !custom.is_empty()),
         sanctions: (!sanctions.is_empty()).then(|| sanctions.all().iter().map(sanction).collect()),

@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::{
     cluster::{losses, raft::Raft, upgrade::Obstacle},
     errors,
-    store::{LeaseRequest, LeaseSession, Store, StoreError, StoredLease, Writer},
+    store::{LeaseRequest, LeaseSession, Store, StoreError, StoredLease, UnsetKeys, Writer},
 };
 
 const NODE: NodeId = NodeId::new(1);
@@ -73,7 +73,8 @@ impl Applicant {
     pub fn new(config: &Config) -> anyhow::Result<Self> {
         let dsn = config.stores.get(&STORE).context("the configuration has no store 1")?.dsn.expose();
         let store = Store::new(STORE, dsn, Writer { node: NODE, incarnation: Incarnation::ZERO }, 1)
-            .map_err(|error| Unusable::value("DATABASE_URL", error))?;
+            .map_err(|error| Unusable::value("DATABASE_URL", error))?
+            .with_unset_keys(UnsetKeys::of(config));
         let supported = config.cluster.level_max.map_or(LEVEL, |max| max.min(LEVEL));
         Ok(Self { store, slots: config.cluster.slots, teams: config.conversations.teams, supported })
     }
@@ -323,7 +324,10 @@ pub fn new_cluster_id() -> ClusterId {
 /// Logs a store's failure that may pass, and returns `None` for it.
 fn retriable<T>(outcome: anyhow::Result<T>, failures: &Recurring) -> anyhow::Result<Option<T>> {
     let Err(error) = outcome else { return outcome.map(Some) };
-    if matches!(error.downcast_ref(), None | Some(StoreError::Migration(_) | StoreError::TransactionPooler)) {
+    if matches!(
+        error.downcast_ref(),
+        None | Some(StoreError::Migration(_) | StoreError::MissingKeys(_) | StoreError::TransactionPooler)
+    ) {
         return Err(error);
     }
     if failures.failed(std::time::Instant::now()).is_some() {

@@ -133,7 +133,10 @@ impl Peers {
             people.extend(self.profile(user).await?.map(|it| it.person(user, conversation)));
         }
         for user in append.mentioned_in_group() {
-            if !self.lets_everybody_add(user, append.sender).await? {
+            let team_of = |user| people.iter().find(|it| it.named == user)?.team.as_deref().filter(|it| !it.is_empty());
+            let are_teammates = team_of(user).is_some() && team_of(user) == team_of(append.sender);
+            let who = self.who_adds(user, append.sender).await?;
+            if !(who == WhoAddsMe::Everybody || who == WhoAddsMe::Contacts && are_teammates) {
                 append.facts.change(|facts| facts.unwilling.extend((user != append.sender).then_some(user)));
             }
         }
@@ -163,11 +166,11 @@ impl Peers {
         }
     }
 
-    /// False also if the user has blocked `adder`.
-    async fn lets_everybody_add(&self, user: UserId, adder: UserId) -> Result<bool, Refusal> {
+    /// `Nobody` if the user has blocked `adder`.
+    async fn who_adds(&self, user: UserId, adder: UserId) -> Result<WhoAddsMe, Refusal> {
         let slot = self.inner.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_of_user(user);
         let found = self.ask_owner(|_| slot, WhoAddsRead { slot, adder, users: vec![user] }).await?;
-        Ok(found.iter().all(|it| it.who == WhoAddsMe::Everybody))
+        Ok(found.first().map_or(WhoAddsMe::Nobody, |it| it.who))
     }
 
     /// The user as a viewer, if the conversation is a room that admits them.

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use crate::{
     errors,
-    store::{Store, Stores, Writer},
+    store::{Store, Stores, UnsetKeys, Writer},
 };
 
 type Maps = watch::Receiver<Option<Arc<ShardMap>>>;
@@ -26,6 +26,7 @@ pub struct StoreCatalog {
     stores: Stores,
     writer: Writer,
     pool_size: usize,
+    unset_keys: UnsetKeys,
     secrets_dir: Arc<PathBuf>,
     state: Arc<Mutex<State>>,
 }
@@ -45,7 +46,8 @@ impl StoreCatalog {
     /// Opens the configured stores. Fails if one of them is invalid.
     pub fn new(stores: Stores, config: &Config, writer: Writer) -> Result<Self, Unusable> {
         let (pool_size, secrets_dir) = (config.node.pool_size, Arc::new(config.cluster.secrets_dir.clone()));
-        let catalog = Self { stores, writer, pool_size, secrets_dir, state: Arc::default() };
+        let catalog =
+            Self { stores, writer, pool_size, unset_keys: UnsetKeys::of(config), secrets_dir, state: Arc::default() };
         let mut state = catalog.state.lock();
         state.configured = config.stores.clone();
         config.stores.keys().try_for_each(|id| catalog.open(&mut state, *id, None))?;
@@ -148,6 +150,7 @@ impl StoreCatalog {
 
     fn connect(&self, id: StoreId, config: &StoreConfig) -> Result<Store, Unusable> {
         Store::configured(id, config, self.writer, self.pool_size)
+            .map(|store| store.with_unset_keys(self.unset_keys))
             .map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))
     }
 

@@ -19,7 +19,7 @@ pub struct Lanes {
 
 impl Lanes {
     pub fn start(config: &Config, stores: &Stores, outputs: LaneOutputs, peers: Peers) -> Self {
-        let (tuning, conversations) = (config.node.clone(), config.conversations);
+        let (tuning, conversations) = (config.node.clone(), config.conversation_rules());
         let by_store = stores.each(move |store, tasks| {
             let start = |index: usize| {
                 let (handle, inputs) = LaneHandle::new(tuning.append_queue_bytes);

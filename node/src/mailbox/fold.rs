@@ -5,7 +5,8 @@ use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, GroupBody, Open, Replacement, Target, Trace,
     cluster::{
-        ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, RowFields, Standing,
+        ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, OPENED, RowFields,
+        Standing,
     },
     decode_group,
 };
@@ -42,6 +43,8 @@ pub struct EventFacts {
     /// Set by an update of a direct conversation, and copied to [`RowFields`].
     pub has_key: bool,
     pub hides_presence: bool,
+    /// Whether the back end opens a direct conversation with it.
+    pub opens: bool,
     /// Set if the event transfers a membership in an account merge.
     pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
@@ -79,6 +82,7 @@ impl EventFacts {
             is_bookkeeping: false,
             has_key: false,
             hides_presence: false,
+            opens: false,
             inheritance: None,
             trace: None,
             deletes: None,
@@ -101,6 +105,7 @@ impl EventFacts {
         let Ok(body) = decode_group(&record.body) else { return };
         self.settings_seq = body.settings_seq.or(body.settings.get().map(|it| it.seq));
         self.first_seq = body.first_seq;
+        self.opens = body.changed.iter().any(|name| name == OPENED);
         self.is_bookkeeping = record.kind == EventKind::Updated
             && !body.changed.is_empty()
             && body.changed.iter().all(|name| ["team", "teamless", "spans_teams"].contains(&name.as_str()));
@@ -292,6 +297,7 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         fold_own(&mut begun, event);
     }
     inherit(&mut begun, row, user, event);
+    note_acceptance(&mut begun, user, event);
     begun
 }
 
@@ -308,6 +314,17 @@ fn inherit(row: &mut InboxRow, before: Option<&InboxRow>, user: UserId, event: &
         (row.peer, row.joined_seq) = (*peer, replacement.joined_seq);
         row.others_delivered_seq = row.others_delivered_seq.max(replacement.others_delivered_seq);
         row.others_read_seq = row.others_read_seq.max(replacement.others_read_seq);
+    }
+}
+
+/// A user accepts a direct conversation by writing in it. The back end's opening accepts it for both.
+fn note_acceptance(row: &mut InboxRow, user: UserId, event: &EventFacts) {
+    let Some(peer) = row.peer.filter(|peer| *peer != user) else { return };
+    let is_by = |who| event.opens || event.kind == EventKind::Message && event.sender == who;
+    let before = row.fields.get().map_or((false, false), |it| (it.accepts, it.accepted));
+    let after = (before.0 || is_by(user), before.1 || is_by(peer));
+    if after != before {
+        row.fields.change(|it| (it.accepts, it.accepted) = after);
     }
 }
 
@@ -355,6 +372,7 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         fold_own(&mut changed, event);
     }
     inherit(&mut changed, Some(row), user, event);
+    note_acceptance(&mut changed, user, event);
     changed
 }
 

@@ -108,6 +108,7 @@ pub struct MailboxHandle {
 /// Starts the tasks.
 pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, .. } = parts;
+    let presence_map = map.clone();
     let MailboxParts { traces, flush_requests, settings, .. } = parts;
     let token = supervisor.token();
     let (updates, updates_rx) = mpsc::channel(QUEUED_UPDATES);
@@ -129,8 +130,13 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     if let Some(redis) = presence_redis {
         supervisor.spawn(TaskSpec::fatal("presence in Redis"), presence::run_redis(redis, redis_inputs, token.clone()));
     }
-    let parts =
-        PresenceParts { inputs: presence_inputs, stores, redis: redis_handle, watches_max: parts.presence_watches_max };
+    let parts = PresenceParts {
+        inputs: presence_inputs,
+        stores,
+        map: presence_map,
+        redis: redis_handle,
+        watches_max: parts.presence_watches_max,
+    };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
     let (interest, parts) = InterestHandle::new(peers, updates);
     supervisor.spawn(TaskSpec::fatal("interest in large groups"), interest::run(parts, token.clone()));

@@ -161,7 +161,10 @@ impl NodeService {
             Call::Blocks(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::blocks),
             Call::Strangers(read) => self.read_at(self.of_user(read.user), read, trace, reply, strangers::find),
             Call::WhoAdds(WhoAddsRead { slot, adder, users }) => {
-                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.who_adds(&users, adder).await };
+                let are_public = shared.config.search.people;
+                let read = move |_, store: Arc<Store>, users: Vec<_>| async move {
+                    store.who_adds(&users, adder, are_public).await
+                };
                 self.read_users(self.of_users(slot, &users, LIST_ITEMS_MAX), (trace, reply), CallReply::WhoAdds, read);
             }
             Call::Profiles { slot, users } => {

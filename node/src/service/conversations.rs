@@ -18,7 +18,7 @@ use super::{NodeService, Shared};
 use crate::{
     cluster::slots::Serving,
     log::append::{APP, Request, in_name_of_its_user},
-    store::{Store, cache::At},
+    store::{MemberKey, Store, cache::At},
 };
 
 /// The most groups in one request for heads or one declaration of interest.
@@ -135,7 +135,8 @@ pub(super) async fn has_written(
     serving: Serving,
     read: call::HasWritten,
 ) -> Result<bool, Refusal> {
-    let found = shared.store(serving)?.has_written(slot, serving.epoch, read.conversation, read.user).await;
+    let key = MemberKey { slot, conversation: read.conversation, user: read.user };
+    let found = shared.store(serving)?.have_accepted(&[key]).await.map(|found| found == [true]);
     found.map_err(|error| shared.refusal(&error))
 }
 

@@ -56,8 +56,8 @@ impl CommandCaller {
         // produce it.
         let payload_hash = hash(&(target, command.reason, &command.comment));
         if reports.earlier(id, payload_hash).await?.is_none() {
-            let (target, config) = (self.with_keyed_conversation(target).await?, self.shared.config.conversations);
-            let (report, conversation) = evidence::of_report(&self.shared.peers, config, user, target, command).await?;
+            let target = self.with_keyed_conversation(target).await?;
+            let (report, conversation) = evidence::of_report(&self.shared.peers, user, target, command).await?;
             reports.file(Filing { id, user, conversation, payload_hash, what: Filed::Report(report) }).await?;
         }
         Ok(Reply::Reported(Reported { report_id: id }))

@@ -26,35 +26,64 @@ pub(super) async fn find(
     if read.others.len() > GROUP_CHANGE_USERS_MAX {
         return Err(Refusal::Invalid(format!("expected at most {GROUP_CHANGE_USERS_MAX} users")));
     }
-    // Flush first: a client can learn of a conversation from a push before its inbox row is written.
-    flush(&shared, slot, serving.store, read.user).await?;
-    if read.approach == Approach::LookUp {
-        // Most look-ups are of the peers in a list. Their rows are found by key, however large the mailbox is.
-        let direct =
-            Vec::from_iter(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
-        let rows = shared.store(serving)?.inbox_rows(slot, serving.epoch, read.user, &direct).await;
-        let rows = rows.map_err(|error| shared.refusal(&error))?.into_values().map(|stored| stored.row);
-        let peers: HashSet<UserId> = rows.filter(|row| row.left_seq.is_none()).filter_map(|row| row.peer).collect();
+    let (store, refusal) = (shared.store(serving)?, |error| shared.refusal(&error));
+    let (user, approach) = (read.user, read.approach);
+    let direct = move |other: &UserId| DirectPair::new(user, *other).conversation_id();
+    // Whether an inbox row settles it for its peer.
+    let settles = |is_accepted: bool| match approach {
+        Approach::LookUp => true,
+        Approach::Know | Approach::Contact => is_accepted,
+        Approach::Reach => false,
+    };
+    if approach != Approach::Reach {
+        // Most questions are about the peers in a list. Their rows are found by key, however large the mailbox is.
+        let rows = store.inbox_rows(slot, serving.epoch, user, &Vec::from_iter(read.others.iter().map(direct))).await;
+        let rows = rows.map_err(refusal)?.into_values().map(|stored| stored.row);
+        let rows = rows.filter(|row| row.left_seq.is_none() && settles(row.fields.get().is_some_and(|it| it.accepted)));
+        let peers: HashSet<UserId> = rows.filter_map(|row| row.peer).collect();
         read.others.retain(|other| !peers.contains(other));
         if read.others.is_empty() {
             return Ok(read.others);
         }
     }
-    let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
-    let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
-    if read.approach == Approach::LookUp {
-        let peers: HashSet<_> = candidates.iter().filter_map(|it| it.peer).collect();
-        read.others.retain(|other| !peers.contains(other));
-    } else {
-        candidates.retain(|it| it.peer.is_none_or(|peer| read.others.contains(&peer)));
+    // A client can learn of a conversation from a push before its inbox row is written.
+    flush(&shared, slot, serving.store, user).await?;
+    let mut candidates = store.candidates((slot, serving.epoch), user, &read.others).await.map_err(refusal)?;
+    let peers: HashSet<_> = candidates.iter().filter(|it| settles(it.is_accepted)).filter_map(|it| it.peer).collect();
+    read.others.retain(|other| !peers.contains(other));
+    match approach {
+        Approach::LookUp => {}
+        Approach::Reach => candidates.retain(|it| it.peer.is_none_or(|peer| read.others.contains(&peer))),
+        Approach::Know | Approach::Contact => candidates.retain(|it| it.peer.is_none()),
     }
     let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
     let mut ids: Vec<ConversationId> =
         read.rooms.iter().chain(&read.named).copied().chain(candidates.iter().map(|it| it.conversation)).collect();
-    // Always check the direct conversations, which may not be in the inbox yet.
-    ids.extend(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
+    // The logs of the direct conversations may be ahead of the inbox.
+    match approach {
+        Approach::LookUp | Approach::Reach => {
+            ids.extend(read.others.iter().map(direct));
+            return outside_of(&shared, &map, ids, read).await;
+        }
+        Approach::Know => {
+            ids.retain(|id| !id.is_direct());
+            read.others = outside_of(&shared, &map, ids, read.clone()).await?;
+        }
+        Approach::Contact => {}
+    }
+    let pairs = Vec::from_iter(read.others.iter().map(|other| (*other, user)));
+    let accepted = shared.stores.have_accepted(&map, &pairs).await.map_err(refusal)?;
+    Ok(read.others.into_iter().zip(accepted).filter_map(|(other, accepts)| (!accepts).then_some(other)).collect())
+}
 
-    let (slots, mut failed_stores) = (by_slot(&map, ids), HashMap::new());
+/// Those of `read.others` who share none of these conversations with the user.
+async fn outside_of(
+    shared: &Shared,
+    map: &ShardMap,
+    ids: Vec<ConversationId>,
+    mut read: StrangersRead,
+) -> Result<Vec<UserId>, Refusal> {
+    let (slots, mut failed_stores) = (by_slot(map, ids), HashMap::new());
     for part in slots.chunks(SLOTS_AT_ONCE) {
         if read.others.is_empty() {
             break;

@@ -31,6 +31,8 @@ pub enum StoreError {
         "the store has teams, and `conversations.teams` is not set: set it as before, or to \"off\" to join all teams"
     )]
     HasTeams,
+    #[error("the upgrade needs a decision: {0}")]
+    MissingKeys(String),
     #[error("the store has the old layout, and is not converted yet")]
     OldLayout,
     #[error("the store's address is a transaction pooler; use the direct address of Postgres")]

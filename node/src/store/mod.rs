@@ -48,6 +48,7 @@ pub use conversation::conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
     StoredMember, StoredPosition,
 };
+pub use conversation::departures::Departure;
 pub use conversation::details::{MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
 pub use conversation::duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
 pub use conversation::followers::{StoredFollower, StoredFollowers};
@@ -83,7 +84,8 @@ pub use ownership::adopt::{Holdings, StoredSlots};
 pub use ownership::backfill::BackfillItem;
 pub use ownership::fence::TakenSlot;
 pub use ownership::lease::{LeaseRequest, LeaseSession, StoredLease};
-pub use user::blocks::{BlockKey, ServedPair, StoredBlock, WatchPair};
+pub use ownership::unset_keys::UnsetKeys;
+pub use user::blocks::{BlockKey, ServedPair, Sharing, StoredBlock, WatchPair};
 pub use user::direct::Candidate;
 pub use user::inbox::{
     HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, PagePlan, RowSummary, StoredInboxRow,
@@ -163,6 +165,7 @@ pub struct Store {
     unread_counts: user::unread_counts::UnreadCounts,
     lane_clients: Arc<connections::idle::LaneClients>,
     is_migrated: Arc<AtomicBool>,
+    unset_keys: UnsetKeys,
     copies_wanted: Live<u32>,
     failures: Arc<parking_lot::Mutex<connections::failures::RecentFailures>>,
     sightings: Arc<parking_lot::Mutex<health::slow_faults::Sightings>>,
@@ -225,6 +228,7 @@ impl Store {
             failures: Arc::default(),
             sightings: Arc::default(),
             is_migrated: Arc::default(),
+            unset_keys: UnsetKeys::default(),
             copies_wanted: Live::new(1),
         })
     }

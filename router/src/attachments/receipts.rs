@@ -4,7 +4,7 @@ use tertulia_runtime::config::Secret;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     Attachment,
-    client::{ConversationRow, ErrorReply, Event, FileAttachment, HistoryPages, Reply},
+    client::{ConversationRow, ErrorReply, Event, FileAttachment, Reply},
     cluster::{Action, Append, Authority},
     forwarded_files,
     limits::{ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, CONTENT_TYPE_BYTES},
@@ -15,6 +15,7 @@ use super::{
     media::{MediaType, refused},
     path::{FilePath, proven_uploader, uploader},
 };
+use crate::outgoing::{self, Part};
 
 const TICKET: &str = "tertulia/attachment-ticket/v1";
 const RECEIPT: &str = "tertulia/attachment-receipt/v1";
@@ -133,27 +134,23 @@ impl Receipts {
     }
 
     pub fn add_to_reply(&self, reply: &mut Reply) {
-        match reply {
-            Reply::Ack(ack) => self.add_to(&mut ack.message),
-            Reply::HistoryPage(page) => page.events.iter_mut().for_each(|event| self.add_to(event)),
-            Reply::HistoryPages(HistoryPages { pages }) => {
-                pages.iter_mut().flat_map(|page| &mut page.events).for_each(|event| self.add_to(event));
-            }
-            Reply::SyncPage(page) => self.add_to_previews(&mut page.conversations),
-            Reply::PreviewPage(page) => self.add_to_previews(&mut page.conversations),
-            Reply::ThreadPage(page) => page.messages.iter_mut().for_each(|event| self.add_to(event)),
-            Reply::Schedule(all) => {
-                all.messages
-                    .iter_mut()
-                    .for_each(|it| self.add_to_files(all.sender_id, &mut it.message.attachments, None));
-            }
-            Reply::Threads(list) => list.threads.iter_mut().for_each(|it| self.add_to(&mut it.message)),
-            _ => {}
-        }
+        outgoing::in_reply(reply, |part| self.add_to_part(part));
     }
 
     pub fn add_to_previews(&self, rows: &mut [ConversationRow]) {
-        rows.iter_mut().filter_map(|row| row.preview.as_mut()?.last_message.as_mut()).for_each(|it| self.add_to(it));
+        outgoing::in_rows(rows, |part| self.add_to_part(part));
+    }
+
+    fn add_to_part(&self, part: Part<'_>) {
+        match part {
+            Part::Event(event) => self.add_to(event),
+            Part::Schedule(all) => {
+                for scheduled in &mut all.messages {
+                    self.add_to_files(all.sender_id, &mut scheduled.message.attachments, None);
+                }
+            }
+            Part::Settings(_) | Part::Profile(_) | Part::Preview(_) | Part::OpenGroup(_) => {}
+        }
     }
 
     /// Whether a forwarded message may name this file: only those who could read a message with it have its receipt.

@@ -133,7 +133,9 @@ impl Issuer {
     /// The user's name, truncated and without NUL, which Postgres rejects. The issuer does not know these limits, so
     /// exceeding them is no error.
     fn name(&self, token: &Token<'_>, rules: ClaimRules) -> Result<Option<String>, TokenError> {
-        let key = self.name_claim.as_deref().or((!rules.has_locked_names).then_some("name"));
+        // An issuer with a published key set is a provider, at which users may be able to write their `name`.
+        let takes_name = self.jwks.is_none() || !rules.has_locked_names;
+        let key = self.name_claim.as_deref().or(takes_name.then_some("name"));
         let Some((key, claim)) = key.and_then(|key| Some((key, token.claim(key)?))) else { return Ok(None) };
         let mut name = claim.as_str().ok_or_else(|| TokenError::Claim(key.to_owned()))?.replace('\0', "");
         name.truncate(name.floor_char_boundary(NAME_BYTES));

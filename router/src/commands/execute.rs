@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
-use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, Reply},
@@ -122,59 +121,53 @@ pub async fn carry_out(
     deadline: Instant,
     trace: Option<Trace>,
 ) -> (Outcome, Option<Allowance>) {
+    let steps = Steps { routes, limits, deadline, trace };
     match work {
         Work::Call(Routed { key, call }) => {
             let left = match admit(limits, limits.limit_key(call)).await {
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
-            (Steps { routes, deadline, trace }.take(*key, call).await, left)
+            (steps.take(*key, call).await, left)
         }
         Work::Screened(screened) => {
             let left = match Box::pin(limits.admit_all(&screened.limit_keys().collect::<Vec<_>>())).await {
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
-            (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left)
+            (Box::pin(screened.carry_out(&steps)).await, left)
         }
         Work::ScreenedProfile(screened) => {
             match admit(limits, limits.limit_key(&Call::SetProfile(screened.change.clone()))).await {
-                Ok(left) => (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left),
+                Ok(left) => (Box::pin(screened.carry_out(&steps)).await, left),
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
         Work::WithPeople(append) => {
-            let appended = Box::pin(Steps { routes, deadline, trace }.append_with_people((**append).clone())).await;
+            let appended = Box::pin(steps.append_with_people((**append).clone())).await;
             (appended.map(CallReply::Append).into(), None)
         }
-        Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
+        Work::Profiles(users) => (steps.profiles(users).await.map(CallReply::Profiles).into(), None),
         Work::IdleDelivery(mark) => {
             match admit(limits, LimitKey::read(Reader::Member(mark.user)).filter(|limit_key| limits.counts(*limit_key)))
                 .await
             {
-                Ok(left) => (Box::pin(Steps { routes, deadline, trace }.deliver_to_idle(mark.clone())).await, left),
+                Ok(left) => (Box::pin(steps.deliver_to_idle(mark.clone())).await, left),
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
         Work::Barred(error) => (Outcome::Failed(Failure::Stopped(error.clone())), None),
         Work::List { reader, work } => {
             match admit(limits, LimitKey::read(*reader).filter(|limit_key| limits.counts(*limit_key))).await {
-                Ok(left) => (Box::pin(Steps { routes, deadline, trace }.list(*reader, work)).await, left),
+                Ok(left) => (Box::pin(steps.list(*reader, work)).await, left),
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
         Work::KnownProfiles { read, config } => {
-            let left =
-                match admit(limits, LimitKey::read(Reader::Member(read.user)).filter(|it| limits.counts(*it))).await {
-                    Ok(left) => left,
-                    Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-                };
-            let known: Vec<UserId> =
-                match Box::pin(Steps { routes, deadline, trace }.strangers(*config, read.clone())).await {
-                    Ok(strangers) => read.others.iter().copied().filter(|user| !strangers.contains(user)).collect(),
-                    Err(failure) => return (Outcome::Failed(failure), left),
-                };
-            (profiles(routes, &known, deadline, trace).await, left)
+            match admit(limits, LimitKey::read(Reader::Member(read.user)).filter(|it| limits.counts(*it))).await {
+                Ok(left) => (Box::pin(steps.known_profiles(*config, read)).await.map(CallReply::Profiles).into(), left),
+                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            }
         }
         Work::Texts(users) => {
             let fetched = Box::pin(routes.fetch_texts(users, trace)).await;
@@ -237,8 +230,4 @@ async fn history_batch(
         Some(failed) if pages.is_empty() => Outcome::Failed(failed.into()),
         _ => Outcome::Answered(CallReply::HistoryBatch(pages)),
     }
-}
-
-async fn profiles(routes: &Routes, users: &[UserId], deadline: Instant, trace: Option<Trace>) -> Outcome {
-    Steps { routes, deadline, trace }.profiles(users).await.map(CallReply::Profiles).into()
 }

@@ -302,8 +302,15 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         unread_mentions,
         fields,
     } = record;
-    let PreviewFields { title, hidden_until_message, encrypted, encryption, encryption_on, mentioned_by: _ } =
-        fields.value();
+    let PreviewFields {
+        title,
+        hidden_until_message,
+        picture_from_app,
+        encrypted,
+        encryption,
+        encryption_on,
+        mentioned_by: _,
+    } = fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         // A list shows only the text, and a page has limited room for previews.
@@ -313,6 +320,7 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         last_message,
         r#type,
         picture_url,
+        picture_from_app,
         key,
         closed,
         unread_visible,

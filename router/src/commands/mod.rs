@@ -6,6 +6,7 @@
 //!
 //! Not here: commands that need a session (`hello`, `ping`, subscriptions, throttles), and encoding.
 
+mod contacts;
 mod event;
 mod execute;
 mod followers;

@@ -58,8 +58,10 @@ impl Steps<'_> {
     /// Repeats an append that was answered with [`Refusal::NeedsPeople`] or [`Refusal::NeedsMembers`].
     pub(super) async fn append_with_people(&self, mut append: Append) -> Result<Appended, Failure> {
         self.add_people(&mut append).await?;
-        // A mention can make a follower, so it needs the same consent as adding to a group.
         if append.authority == Authority::Member {
+            // In a direct conversation, the owner asks only before the first event.
+            self.limits.admit_people(append.sender, None, append.direct_peer.as_slice()).await?;
+            // A mention can make a follower, so it needs the same consent as adding to a group.
             let unwilling = self.unwilling(append.sender, &append.mentioned_in_group()).await?;
             append.facts.change(|facts| facts.unwilling.extend(unwilling));
         }

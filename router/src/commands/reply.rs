@@ -7,7 +7,6 @@ use tertulia_wire::{
         BlockList, ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, HistoryPages, Marked,
         Member, MemberPage, PresenceList, PresenceState, Profile, ProfileChanges, ProfileFields, ProfileList,
         ProfileVersion, Reply, StreamList, SyncPage, ThreadList, ThreadPage, ThreadSummary, VersionedProfile,
-        WhoAddsMe,
     },
     cluster::{
         CallReply, ConversationRecord, ConversationView, GroupSize, HistoryEvents, InboxRow, MemberRecord, MembersPage,
@@ -185,6 +184,8 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
         kept,
         deleted_seq,
         following,
+        accepts: _,
+        accepted: _,
         decides_mute: _,
         has_key: _,
         hides_presence: _,
@@ -231,10 +232,12 @@ pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     if record.user != reader {
         return record.public();
     }
-    let ProfileFields { who_adds_me, former_ids, team, .. } = record.fields.value();
+    let fields = record.fields.value();
+    let who_adds_me = Some(fields.who_adds());
+    let ProfileFields { former_ids, team, .. } = fields;
     Profile {
         shares_presence: Some(record.shares_presence),
-        who_adds_me: Some(who_adds_me).filter(|who| *who != WhoAddsMe::Everybody),
+        who_adds_me,
         former_ids,
         team: Some(team).filter(|team| !team.is_empty()),
         ..record.public()

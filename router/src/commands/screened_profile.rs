@@ -2,7 +2,7 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_wire::{
-    client::{Moderation, ModerationKind},
+    client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
     cluster::{CallReply, SetProfile},
 };
 
@@ -21,7 +21,7 @@ impl ScreenedProfile {
     pub(super) fn of(change: &SetProfile, screen: Screen<'_>) -> Option<Self> {
         let names = Some(Names::of_profile(change)).filter(|it| !it.is_empty())?;
         let (stop, moderation) = (screen.examine_profile(&names), screen.moderation);
-        (stop.is_some() || moderation.hook_wants_names()).then(|| Self {
+        (stop.is_some() || change.name.is_some() || moderation.hook_wants_names()).then(|| Self {
             change: change.clone(),
             stop,
             moderation: moderation.clone(),
@@ -30,7 +30,17 @@ impl ScreenedProfile {
 
     pub(super) async fn carry_out(&self, steps: &Steps<'_>) -> Outcome {
         let mut stop = self.stop.clone();
-        if stop.is_none() {
+        if stop.is_none() && self.change.name.is_some() {
+            match steps.routes.profile(self.change.user, steps.deadline, steps.trace).await {
+                Ok(Some(profile)) if self.moderation.keeps_name_of(&profile) => {
+                    let why = "the app has given this name, and only its back end changes it";
+                    stop = Some(Stop::Forbidden(ErrorReply::new(ErrorCode::Forbidden, why)));
+                }
+                Ok(_) => {}
+                Err(unanswered) => return Outcome::Failed(unanswered.into()),
+            }
+        }
+        if stop.is_none() && self.moderation.hook_wants_names() {
             // The command has no `temp_id`, so a retry cannot be recognised.
             let key = format!("{:032x}", rand::random::<u128>());
             stop =

@@ -1,16 +1,15 @@
 //! Calls that need an answer from a second owner. The router asks both, so that no owner waits for another.
 
-use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
 use tertulia_runtime::clock::unix_ms;
-use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
+use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
-    client::{EncryptionPolicy, Invitation, Kept, KeptChange, Readability, UnreadableRange, WhoAddsMe},
+    client::{Invitation, Kept, KeptChange, Readability, UnreadableRange},
     cluster::{
         Action, Append, Appended, Authority, Block, BlockChange, BlocksRead, Call, CallReply, ConversationRead, Keep,
-        LIST_ITEMS_MAX, Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
-        ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
+        Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead, ThreadRecord,
+        ThreadsRead,
         call::{self, Request},
     },
     decode_message,
@@ -20,9 +19,7 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{Failure, Outcome};
-
-/// The concurrent calls of one command.
-const CALLS_AT_ONCE: usize = 16;
+use crate::limits::Limits;
 
 /// The users whose `who_adds_me` setting must allow this command to add them.
 pub(super) fn newcomers(append: &Append) -> &[UserId] {
@@ -39,6 +36,7 @@ pub(super) fn invitation_code(append: &Append) -> Option<&str> {
 /// Runs the calls of one command. Each is idempotent, and is retried until the shared `deadline`.
 pub struct Steps<'a> {
     pub routes: &'a Routes,
+    pub limits: &'a Limits,
     pub deadline: Instant,
     pub trace: Option<Trace>,
 }
@@ -99,6 +97,8 @@ impl Steps<'_> {
 
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
         let mut append = append.clone();
+        // Those who are left out count too, because their ids are stored.
+        self.limits.admit_people(append.sender, Some(append.conversation), newcomers(&append)).await?;
         let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
         append.facts.change(|facts| facts.unwilling.extend(unwilling));
         self.append(append).await
@@ -123,30 +123,6 @@ impl Steps<'_> {
         Ok(profile.is_some_and(|it| {
             it.disabled || it.fields.value().sanctions.writing(conversation, unix_ms()) != Writing::Free
         }))
-    }
-
-    pub(super) async fn unwilling(&self, adder: UserId, users: &[UserId]) -> Result<Vec<UserId>, Failure> {
-        let read = |slot, users| WhoAddsRead { slot, adder, users };
-        let all = self.routes.ask_owners(users, LIST_ITEMS_MAX, read, self.deadline, self.trace).await?;
-        let mut checks = Vec::new();
-        for WhoAdds { user, who } in all {
-            checks.push(async move { Ok((!self.is_willing(user, who, adder).await?).then_some(user)) });
-        }
-        let unwilling: Result<Vec<_>, Failure> =
-            stream::iter(checks).buffer_unordered(CALLS_AT_ONCE).try_collect().await;
-        Ok(unwilling?.into_iter().flatten().collect())
-    }
-
-    async fn is_willing(&self, user: UserId, who: WhoAddsMe, adder: UserId) -> Result<bool, Failure> {
-        match who {
-            _ if user == adder => Ok(true),
-            WhoAddsMe::Everybody => Ok(true),
-            WhoAddsMe::Nobody => Ok(false),
-            WhoAddsMe::Contacts => {
-                let conversation = DirectPair::new(user, adder).conversation_id();
-                self.ask(Key::Conversation(conversation), call::HasWritten { conversation, user }).await
-            }
-        }
     }
 
     /// Marks messages as delivered to an idle session. A delivered mark cancels notifications up to its `seq`, so it is
@@ -256,19 +232,27 @@ impl Steps<'_> {
         {
             self.allow_plain_text(*sender, *conversation).await?;
         }
+        if let ScheduleChange::Set { append: Append { conversation, sender, direct_peer: Some(peer), .. }, .. } =
+            *change
+        {
+            let read = ConversationRead { conversation, reader: Reader::Member(sender) };
+            if self.ask(Key::Conversation(conversation), read).await.is_err() {
+                self.limits.admit_people(sender, None, &[peer]).await?;
+            }
+        }
         self.ask(Key::User(change.user()), change.clone()).await
     }
 
-    /// Fails if the conversation requires encryption. The router checks this for text stored in the user's slot, whose
+    /// Fails if the conversation is encrypted. The router checks this for text stored in the user's slot, whose
     /// owner does not know the conversation's settings.
     async fn allow_plain_text(&self, user: UserId, conversation: ConversationId) -> Result<(), Failure> {
         let read = ConversationRead { conversation, reader: Reader::Member(user) };
-        let own = match self.ask(Key::Conversation(conversation), read).await {
-            Ok(found) => found.settings.value().encryption_policy(),
-            Err(Failure::Refused(Refusal::NotFound)) => EncryptionPolicy::Unset,
+        let settings = match self.ask(Key::Conversation(conversation), read).await {
+            Ok(found) => found.settings,
+            Err(Failure::Refused(Refusal::NotFound)) => Open::default(),
             Err(failure) => return Err(failure),
         };
-        if own.or(self.routes.encryption_policy()) == EncryptionPolicy::Required {
+        if settings.value().needs_ciphertext(self.routes.encryption_policy()) {
             return Err(Failure::Refused(Refusal::not_encrypted()));
         }
         Ok(())

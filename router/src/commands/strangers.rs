@@ -1,4 +1,4 @@
-//! Hides strangers from a user, if `conversations.users_open_direct` is off (ADR 41) or there are teams (ADR 63).
+//! Hides strangers from a user (ADR 74).
 
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::ConversationsConfig;
@@ -12,7 +12,7 @@ use super::{Failure, ReplyContext, Steps, Work};
 use crate::{metrics::STRANGERS, moderation::Screen};
 
 impl Work {
-    /// The same work, without the profiles of strangers if they are hidden. The reply then marks those of other teams.
+    /// The same work, without the profiles of strangers. The reply then marks those of other teams.
     #[must_use]
     pub fn without_strangers(
         self,
@@ -20,7 +20,7 @@ impl Work {
         screen: Option<Screen<'_>>,
         rooms: impl IntoIterator<Item = ConversationId>,
     ) -> Self {
-        match (self, asked, screen.filter(|it| it.moderation.conversations().has_strangers())) {
+        match (self, asked, screen) {
             (Self::Profiles(others), ReplyContext::Profiles { reader, shared, team, .. }, Some(screen)) => {
                 *team = screen.team().map(str::to_owned);
                 let (rooms, named) = (Vec::from_iter(rooms), std::mem::take(shared));
@@ -33,22 +33,63 @@ impl Work {
 }
 
 impl Steps<'_> {
-    /// Those of `read.others` whom the user may not contact or look up.
+    /// The profiles that the user may see. Of somebody who has not answered yet, that is the name and the picture.
+    pub(super) async fn known_profiles(
+        &self,
+        config: ConversationsConfig,
+        read: &StrangersRead,
+    ) -> Result<Vec<ProfileRecord>, Failure> {
+        let mut profiles =
+            self.profiles(&[&read.others[..], &[read.user][..usize::from(config.teams.are_on())]].concat()).await?;
+        let profile = |user: UserId| profiles.iter().find(|it| it.user == user);
+        let is_erased = |other| profile(other).is_some_and(ProfileRecord::is_erased);
+        let has_data = |other: &UserId| {
+            profile(*other)
+                .and_then(|it| it.fields.get())
+                .is_some_and(|it| !(it.custom.is_empty() && it.app_data.is_empty()))
+        };
+        // Ids without an account are asked about too, so that the answer takes as long.
+        let (with_data, plain): (Vec<_>, Vec<_>) = (read.others.iter().copied())
+            .filter(|other| is_erased(*other) || !is_public(config, &profiles, read.user, *other))
+            .partition(has_data);
+        let unanswered =
+            self.ask_about(StrangersRead { others: with_data, approach: Approach::Know, ..read.clone() }).await?;
+        let strangers =
+            self.ask_about(StrangersRead { others: [&plain[..], &unanswered].concat(), ..read.clone() }).await?;
+        profiles.retain(|it| read.others.contains(&it.user) && !strangers.contains(&it.user));
+        profiles.sort_unstable_by_key(|it| it.user);
+        profiles.dedup_by_key(|it| it.user);
+        for profile in profiles.iter_mut().filter(|it| unanswered.contains(&it.user)) {
+            profile.fields.change(|it| (it.custom, it.app_data) = Default::default());
+        }
+        Ok(profiles)
+    }
+
+    /// Those of `read.others` whom the user may not approach in this way.
     pub async fn strangers(
         &self,
         config: ConversationsConfig,
         mut read: StrangersRead,
     ) -> Result<Vec<UserId>, Failure> {
+        if read.approach == Approach::Reach && !config.keeps_users_apart() {
+            return Ok(Vec::new());
+        }
+        let has_teams =
+            config.users_open_direct && config.teams.are_on() && read.others.iter().any(|it| *it != read.user);
+        let profiles =
+            if has_teams { self.profiles(&[&read.others[..], &[read.user]].concat()).await? } else { Vec::new() };
+        read.others.retain(|other| !is_public(config, &profiles, read.user, *other));
+        self.ask_about(read).await
+    }
+
+    /// Asks the owner of the user's mailbox.
+    async fn ask_about(&self, mut read: StrangersRead) -> Result<Vec<UserId>, Failure> {
         // The app, whose id is 0, is a stranger to nobody.
-        read.others.retain(|other| config.has_strangers() && *other != read.user && other.to_u128() != 0);
+        read.others.retain(|other| *other != read.user && other.to_u128() != 0);
         read.others.sort_unstable();
         read.others.dedup();
-        if config.users_open_direct && !read.others.is_empty() {
-            let profiles = self.profiles(&[&read.others[..], &[read.user]].concat()).await?;
-            let team_of =
-                |user| profiles.iter().find(|it| it.user == user).and_then(ProfileRecord::team).unwrap_or_default();
-            let own = team_of(read.user);
-            read.others.retain(|other| !is_same_team(own, team_of(*other)));
+        if self.routes.level() < read.approach.level() {
+            read.approach = Approach::LookUp;
         }
         if read.others.is_empty() {
             return Ok(Vec::new());
@@ -61,9 +102,16 @@ impl Steps<'_> {
                 Err(failure) => return Err(failure),
             }
         }
-        let approach = if read.approach == Approach::Reach { "reach" } else { "look_up" };
+        let approach = read.approach.as_str();
         let found = self.ask(Key::User(read.user), read).await?;
         metrics::counter!(STRANGERS, "approach" => approach).increment(found.len() as u64);
         Ok(found)
     }
+}
+
+/// Whether the user knows `other` without a conversation: as a teammate, or because users are public.
+fn is_public(config: ConversationsConfig, profiles: &[ProfileRecord], user: UserId, other: UserId) -> bool {
+    let team_of = |user| profiles.iter().find(|it| it.user == user).and_then(ProfileRecord::team).unwrap_or_default();
+    config.users_open_direct
+        && if config.teams.are_on() { is_same_team(team_of(user), team_of(other)) } else { config.users_are_public }
 }

@@ -3,19 +3,21 @@
 //! Invariants: while Redis is up, no window exceeds its limit, except by sessions' sends that are still [`unreported`]. A
 //! command waits for Redis at most `limits.redis_patience_ms`.
 //!
-//! Each router also keeps its own windows. While Redis is down, limits apply per router, and daily limits are not
-//! enforced. Reads are always counted per router, because they are frequent and must not wait.
+//! Each router also keeps its own windows. While Redis is down, limits apply per router, and the daily ones
+//! begin anew there. Reads are always counted per router, because they are frequent and must not wait.
 //!
 //! The app's back end is not limited. Not here: limits on connections, a router's handshake rate and requests in flight
 //! (see `edge` and `rest`).
 
 mod action;
+mod daily;
 mod redis;
 mod session_limiter;
 mod unreported;
 mod windows;
 
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -23,6 +25,7 @@ use std::{
 use parking_lot::Mutex;
 use tertulia_connect::RedisClient;
 use tertulia_runtime::config::LimitsConfig;
+use tertulia_shard_map::{ConversationId, UserId};
 pub use tertulia_wire::cluster::call::rate::Action;
 use tertulia_wire::{
     client::{ErrorCode, ErrorReply},
@@ -30,12 +33,14 @@ use tertulia_wire::{
 };
 use tokio::{sync::Notify, time::sleep};
 use tokio_util::sync::CancellationToken;
+use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::{
     action::{LimitKey, Subject},
     session_limiter::SessionLimiter,
 };
 use self::{
+    daily::{Days, Item},
     redis::{Counted, SharedWindows},
     unreported::Unreported,
     windows::Windows,
@@ -91,9 +96,13 @@ pub struct Limits {
     inner: Option<Arc<Inner>>,
 }
 
+/// For the router's own work.
+pub static UNLIMITED: Limits = Limits::none();
+
 struct Inner {
     limits: LimitsConfig,
     own: Mutex<Windows>,
+    days: Mutex<Days>,
     unreported: Mutex<Unreported>,
     has_unreported: Notify,
     shared: SharedWindows,
@@ -113,6 +122,7 @@ impl Limits {
         let inner = Inner {
             limits,
             own,
+            days: Mutex::default(),
             unreported: Mutex::default(),
             has_unreported: Notify::new(),
             shared: SharedWindows::new(client, timeout),
@@ -121,7 +131,7 @@ impl Limits {
     }
 
     /// Limits nothing.
-    pub fn none() -> Self {
+    pub const fn none() -> Self {
         Self { inner: None }
     }
 
@@ -181,6 +191,47 @@ impl Limits {
         }
         Ok(first)
     }
+
+    /// Counts the people whom a user reaches, alone or by adding them to a group. Each counts once a day.
+    pub async fn admit_people(
+        &self,
+        user: UserId,
+        group: Option<ConversationId>,
+        people: &[UserId],
+    ) -> Result<(), Limited> {
+        let id = |other: &UserId| xxh3_64(&(other.to_u128() ^ group.map_or(0, ConversationId::to_u128)).to_be_bytes());
+        let ids = BTreeSet::from_iter(people.iter().filter(|other| **other != user).map(id));
+        let items = Vec::from_iter(ids.into_iter().map(|id| Item { id, weight: 1 }));
+        self.admit_in_day(LimitKey::of_user(user, Action::PeopleOfDay), &items).await
+    }
+
+    /// Counts an upload against the daily limits.
+    pub async fn admit_upload(&self, user: UserId, size_bytes: u64) -> Result<(), Limited> {
+        let (id, mib) = (rand::random(), u32::try_from(size_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX));
+        // The size first: a file that is too large for today must not use up one of the day's uploads.
+        self.admit_in_day(LimitKey::of_user(user, Action::UploadBytesOfDay), &[Item { id, weight: mib }]).await?;
+        self.admit_in_day(LimitKey::of_user(user, Action::UploadOfDay), &[Item { id, weight: 1 }]).await
+    }
+
+    async fn admit_in_day(&self, limit_key: LimitKey, items: &[Item]) -> Result<(), Limited> {
+        let Some(inner) = self.inner.as_deref().filter(|_| !items.is_empty() && self.counts(limit_key)) else {
+            return Ok(());
+        };
+        let limit = inner.limit(limit_key.action);
+        let shared = inner.shared.count_in_day(limit_key, limit, items).await;
+        let counted = shared.unwrap_or_else(|| inner.days.lock().count(limit_key, limit, items, Instant::now()));
+        allowance(limit_key.action, limit, counted).map(drop)
+    }
+}
+
+fn allowance(action: Action, limit: Limit, counted: Counted) -> Result<Allowance, Limited> {
+    match counted {
+        Counted::Admitted { remaining, resets_in } => Ok(Allowance { action, limit, remaining, resets_in }),
+        Counted::Refused { resets_in } => {
+            metrics::counter!(LIMITED, "action" => action.as_str()).increment(1);
+            Err(Limited { allowance: Allowance { action, limit, remaining: 0, resets_in } })
+        }
+    }
 }
 
 impl Inner {
@@ -194,6 +245,8 @@ impl Inner {
             Action::Account => limits.account,
             Action::Upload => limits.uploads,
             Action::UploadOfDay => return Limit { count: limits.uploads_per_day, window: DAY },
+            Action::UploadBytesOfDay => return Limit { count: limits.upload_mib_per_day, window: DAY },
+            Action::PeopleOfDay => return Limit { count: limits.people_per_day, window: DAY },
             Action::Keys => limits.keys,
             Action::Read => limits.reads,
             Action::Search => limits.searches,
@@ -208,13 +261,7 @@ impl Inner {
         let limit = self.limit(limit_key.action);
         // Count locally first: a flooding client is then refused without Redis, and the windows are ready if Redis
         // fails.
-        let own = match limit_key.action {
-            // Counted only in Redis: day-long windows would crowd out the others in memory.
-            Action::UploadOfDay => {
-                Counted::Admitted { remaining: limit.count.saturating_sub(1), resets_in: limit.window }
-            }
-            _ => self.own.lock().count(limit_key, limit, now),
-        };
+        let own = self.own.lock().count(limit_key, limit, now);
         let decided = match own {
             Counted::Refused { .. } => own,
             Counted::Admitted { .. } if limit_key.action == Action::Read => own,
@@ -232,14 +279,7 @@ impl Inner {
                 }
             },
         };
-        let action = limit_key.action;
-        match decided {
-            Counted::Admitted { remaining, resets_in } => Ok(Allowance { action, limit, remaining, resets_in }),
-            Counted::Refused { resets_in } => {
-                metrics::counter!(LIMITED, "action" => action.as_str()).increment(1);
-                Err(Limited { allowance: Allowance { action, limit, remaining: 0, resets_in } })
-            }
-        }
+        allowance(limit_key.action, limit, decided)
     }
 
     fn defer(&self, limit_key: LimitKey, limit: Limit, now: Instant) -> bool {

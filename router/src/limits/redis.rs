@@ -7,7 +7,7 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_runtime::telemetry::Recurring;
 use tokio_util::sync::CancellationToken;
 
-use super::{Limit, LimitKey};
+use super::{Limit, LimitKey, daily::Item};
 
 /// Counts an action in a sorted set per subject and action, scored by Redis's time in microseconds. Atomically drops
 /// the entries that left the window, and adds one if there is room. Returns whether it was added, the new count, and
@@ -33,6 +33,25 @@ end
 local excess = math.max(there - count, 0)
 local oldest = redis.call('ZRANGE', KEYS[1], excess, excess, 'WITHSCORES')[2]
 return {added, there, tonumber(oldest) + window - now}
+";
+
+/// Counts items as [`Days::count`](super::daily::Days::count) does, in a hash that expires with the day. The arguments after the
+/// limit and the day's length are each item's id and weight. Returns the same as [`COUNT`].
+const COUNT_IN_DAY: &str = "
+local used = tonumber(redis.call('HGET', KEYS[1], 'used') or 0)
+for at = 3, #ARGV, 2 do
+    if redis.call('HEXISTS', KEYS[1], ARGV[at]) == 0 then used = used + ARGV[at + 1] end
+end
+local added = 0
+if used <= tonumber(ARGV[1]) then
+    for at = 3, #ARGV, 2 do redis.call('HSET', KEYS[1], ARGV[at], 1) end
+    redis.call('HSET', KEYS[1], 'used', used)
+    if redis.call('PTTL', KEYS[1]) < 0 then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end
+    added = 1
+end
+local left = redis.call('PTTL', KEYS[1])
+if left < 0 then left = ARGV[2] end
+return {added, math.min(used, ARGV[1]), left * 1000}
 ";
 
 /// The timeout for reporting sends to Redis. It can be long, because no command waits for it.
@@ -97,12 +116,21 @@ impl SharedWindows {
         if !self.is_connected() {
             return None;
         }
-        let (added, there, resets_in_us) = self.checked(self.run_script(limit_key, limit, earlier).await)?;
-        let resets_in = Duration::from_micros(resets_in_us);
-        Some(match added {
-            0 => Counted::Refused { resets_in },
-            _ => Counted::Admitted { remaining: limit.count.saturating_sub(there), resets_in },
-        })
+        self.checked(self.run_script(limit_key, limit, earlier).await).map(|answer| counted(answer, limit))
+    }
+
+    /// The same for the items of a daily limit. That is rare, so the script's text is sent each time.
+    pub async fn count_in_day(&self, limit_key: LimitKey, limit: Limit, items: &[Item]) -> Option<Counted> {
+        if !self.is_connected() {
+            return None;
+        }
+        let mut call = redis::cmd("EVAL");
+        call.arg(COUNT_IN_DAY).arg(1).arg(format!("{}:day", name(limit_key)));
+        call.arg(limit.count).arg(limit.window.as_millis() as u64);
+        for item in items {
+            call.arg(item.id).arg(item.weight);
+        }
+        self.checked(self.link.command(&call, self.timeout).await).map(|answer| counted(answer, limit))
     }
 
     pub async fn clock(&self) -> Option<RedisClock> {
@@ -175,6 +203,14 @@ impl SharedWindows {
     /// Removes the newest action from this window. If Redis does not answer, the action counts until it expires.
     pub async fn refund(&self, limit_key: LimitKey) {
         let _ = self.link.command::<()>(redis::cmd("ZPOPMAX").arg(name(limit_key)), self.timeout).await;
+    }
+}
+
+fn counted((added, there, resets_in_us): (u32, u32, u64), limit: Limit) -> Counted {
+    let resets_in = Duration::from_micros(resets_in_us);
+    match added {
+        0 => Counted::Refused { resets_in },
+        _ => Counted::Admitted { remaining: limit.count.saturating_sub(there), resets_in },
     }
 }
 

@@ -60,7 +60,7 @@ pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Re
     let webhooks = BestEffort::start(WebhookQueues::new(config, &redis), supervisor);
     let moderation = Screener(Arc::new(Inner {
         webhooks,
-        conversations: config.conversations,
+        conversations: config.conversation_rules(),
         profiles: config.profiles.clone(),
         pictures: super::Pictures::new(config),
         ..Inner::default()

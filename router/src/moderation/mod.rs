@@ -38,6 +38,7 @@ use tertulia_runtime::{
 use tertulia_wire::{
     WebhookJob,
     client::{ErrorCode, ErrorReply, PublicField},
+    cluster::ProfileRecord,
 };
 
 use self::load::Rules;
@@ -94,8 +95,23 @@ impl Screener {
     }
 
     /// The fields of their profile that users cannot change.
-    pub fn locked_fields(&self) -> impl Iterator<Item = PublicField> {
+    fn locked_fields(&self) -> impl Iterator<Item = PublicField> {
         PublicField::ALL.iter().copied().filter(|it| self.0.profiles.is_locked(*it))
+    }
+
+    /// Whether the name in this profile is the app's to change.
+    pub fn keeps_name_of(&self, profile: &ProfileRecord) -> bool {
+        !self.0.profiles.lets_users_replace_names() && profile.has_name_from_app()
+    }
+
+    /// The fields that a client should not offer to change. `None` is the profile of a visitor.
+    pub fn fixed_fields(&self, profile: Option<&ProfileRecord>) -> Vec<String> {
+        let is_fixed = |field: &&PublicField| {
+            self.0.profiles.is_locked(**field)
+                || **field == PublicField::Name && profile.is_some_and(|it| self.keeps_name_of(it))
+                || **field == PublicField::AvatarUrl && self.0.profiles.picture_hosts().is_empty()
+        };
+        PublicField::ALL.iter().filter(is_fixed).map(|it| it.as_str().to_owned()).collect()
     }
 
     fn has_rules(&self) -> bool {

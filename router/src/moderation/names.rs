@@ -7,7 +7,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Custom, Trace,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind, PublicField},
-    cluster::{Action, Append, SetProfile},
+    cluster::{Action, Append, Authority, SetProfile},
     sanctions::Writing,
 };
 
@@ -62,7 +62,9 @@ impl<'a> Names<'a> {
             conversation_id: Some(append.conversation),
             name,
             description: settings.and_then(|it| it.description.as_ref()),
-            picture_url: settings.and_then(|it| it.picture_url.as_ref()),
+            picture_url: settings
+                .and_then(|it| it.picture_url.as_ref())
+                .filter(|_| append.authority == Authority::Member),
             custom: settings.and_then(|it| it.custom.as_ref()),
             reaction_list: settings.and_then(|it| it.reaction_list.as_deref()).unwrap_or_default(),
             avatar_url: None,

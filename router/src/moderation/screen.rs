@@ -106,8 +106,12 @@ impl Screen<'_> {
 
     /// Whether the write names users who must be checked for being strangers.
     fn may_name_strangers(&self, append: &Append) -> bool {
-        matches!(append.action, Action::Create { .. } | Action::Add { .. } | Action::Ban { .. } | Action::Unban { .. })
-            && self.moderation.conversations().has_strangers()
+        let config = self.moderation.conversations();
+        match append.action {
+            Action::Create { .. } | Action::Add { .. } => config.keeps_users_apart(),
+            Action::Ban { .. } | Action::Unban { .. } => config.keeps_users_apart() || !config.users_are_public,
+            _ => false,
+        }
     }
 
     /// The user's team, which may be empty. `None` in a cluster without teams.

@@ -42,7 +42,15 @@ impl Calls {
 
     /// Appends what may depend on bans or teams.
     pub async fn append(&self, append: Append) -> anyhow::Result<()> {
-        match (Steps { routes: &self.0, deadline: Instant::now() + CALL_TIMEOUT, trace: None }).append(append).await {
+        match (Steps {
+            routes: &self.0,
+            limits: &crate::limits::UNLIMITED,
+            deadline: Instant::now() + CALL_TIMEOUT,
+            trace: None,
+        })
+        .append(append)
+        .await
+        {
             Ok(_) => Ok(()),
             Err(Failure::Refused(refusal)) => Err(refusal.into()),
             Err(failure) => bail!(error_of(failure).message),
@@ -55,7 +63,12 @@ impl Calls {
         action: FollowAction,
         user: UserId,
     ) -> anyhow::Result<()> {
-        let steps = Steps { routes: &self.0, deadline: Instant::now() + CALL_TIMEOUT, trace: None };
+        let steps = Steps {
+            routes: &self.0,
+            limits: &crate::limits::UNLIMITED,
+            deadline: Instant::now() + CALL_TIMEOUT,
+            trace: None,
+        };
         steps.change_following(room, action, user).await.or_else(|failure| bail!(error_of(failure).message))
     }
 

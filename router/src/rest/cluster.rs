@@ -23,7 +23,7 @@ use crate::{
     attachments::Attachments,
     auth::{Identity, TeamClaim},
     commands::{self, Caller, Checks, Failure, Outcome, Routed, Steps, Work},
-    limits::{Allowance, LimitKey, Limits},
+    limits::{Allowance, LimitKey, Limited, Limits},
     moderation::Screen,
 };
 
@@ -80,19 +80,20 @@ impl ClusterAccess<'_> {
     }
 
     pub fn steps(&self) -> Steps<'_> {
-        Steps { routes: self.routes, deadline: self.deadline, trace: self.trace }
+        Steps { routes: self.routes, limits: self.limits, deadline: self.deadline, trace: self.trace }
     }
 
     /// Applies a rate limit to an action that the router performs itself.
     pub async fn count(&self, limit_key: LimitKey) -> Result<(), Problem> {
-        self.count_all(&[limit_key]).await
+        let left = self.limits.admit_all(&[limit_key]).boxed().await.map_err(|limited| self.refused_by(limited))?;
+        self.record_allowance(left);
+        Ok(())
     }
 
-    /// Applies several rate limits. The response's headers report the first, or the one that refuses.
-    pub async fn count_all(&self, limit_keys: &[LimitKey]) -> Result<(), Problem> {
-        let admitted = self.limits.admit_all(limit_keys).boxed().await;
-        self.record_allowance(admitted.unwrap_or_else(|limited| Some(limited.allowance)));
-        admitted.map(drop).map_err(|limited| limited.error().into())
+    /// The refusal by a limit, which the response's headers then report.
+    pub fn refused_by(&self, limited: Limited) -> Problem {
+        self.record_allowance(Some(limited.allowance));
+        limited.error().into()
     }
 
     /// The conversation list, newest first.
@@ -181,8 +182,7 @@ impl ClusterAccess<'_> {
 
     fn record_allowance(&self, left: Option<Allowance>) {
         if let (Some(left), Some(cell)) = (left, self.left) {
-            // A request counts against a limit only once, so the cell is still empty.
-            let _ = cell.set(left);
+            *cell.lock() = Some(left);
         }
     }
 

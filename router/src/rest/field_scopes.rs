@@ -82,7 +82,7 @@ impl AsApp {
                 self.allow(resource, &[(setting.name(), true)])?;
             }
         }
-        Ok(self.moderation().pictures().check(change.picture_url.as_ref())?)
+        Ok(())
     }
 
     pub fn unreadable_in_ack(&self, command: &Command) -> Unreadable {

@@ -35,7 +35,7 @@ impl ClusterAccess<'_> {
         self.count(LimitKey::of_user(user, Action::Keys)).await
     }
 
-    /// Those of `others` who are to be treated as if they had no devices.
+    /// Those of `others` whom the user may not approach in this way.
     pub async fn strangers(&self, user: UserId, others: &[UserId], approach: Approach) -> Result<Vec<UserId>, Problem> {
         let config = self.screen.map(|it| it.moderation.conversations()).unwrap_or_default();
         Ok(self.steps().strangers(config, StrangersRead::new(user, others.to_vec(), approach)).await?)

@@ -32,7 +32,7 @@ mod sign_in;
 mod socket_payloads;
 mod user;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use axum::{
     Router,
@@ -71,7 +71,7 @@ use crate::{
 const TRACE: HeaderName = HeaderName::from_static("x-trace-id");
 
 /// The remainder of the rate limit that a request counted against, for the response's headers.
-type AllowanceCell = Arc<OnceLock<Allowance>>;
+type AllowanceCell = Arc<parking_lot::Mutex<Option<Allowance>>>;
 
 /// What the handlers need. Cheap to clone.
 #[derive(Clone)]
@@ -184,7 +184,7 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
     }
     audit.answered(response.status());
     let headers = response.headers_mut();
-    if let Some(left) = left.get() {
+    if let Some(left) = &*left.lock() {
         limits::add_headers(left, headers);
     }
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));

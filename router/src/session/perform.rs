@@ -134,7 +134,7 @@ async fn held(
         }
         Job::Hold(work) => carry_out(&routes, limiter.limits(), &work, deadline, trace).await.0,
         Job::WatchRoom(watch) => {
-            let steps = Steps { routes: &routes, deadline, trace };
+            let steps = Steps { routes: &routes, limits: limiter.limits(), deadline, trace };
             watch.begin(&steps, limiter.limits(), push_queue).await.map(|()| CallReply::Live).into()
         }
         Job::Watch(users) => presence::watch(&routes, &push_queue, &users, deadline, trace).await,

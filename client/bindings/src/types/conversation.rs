@@ -188,6 +188,7 @@ impl From<tertulia_client::Profile> for Profile {
             user_id: _,
             name,
             avatar_url,
+            avatar_from_app: _,
             shares_presence,
             who_adds_me,
             custom,

@@ -123,6 +123,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             open,
             custom,
             had_read_timers: _,
+            picture_from_app: _,
             r#type,
             key,
             closed,

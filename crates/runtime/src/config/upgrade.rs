@@ -10,39 +10,51 @@ use super::{
     tree::{Node, Value},
 };
 
-/// A key that has lost one of its two values.
+/// A key that has lost all of its values but one.
 struct RemovedKey {
     section: &'static str,
     key: &'static str,
-    /// The value that now always applies.
-    remaining: bool,
+    /// The value that now always applies: `true`, `false` or `[]`.
+    remaining: &'static str,
     /// What the other value's users must do.
     step: &'static str,
 }
 
-const REMOVED_KEYS: [RemovedKey; 4] = [
+const REMOVED_KEYS: &[RemovedKey] = &[
     RemovedKey {
         section: "conversations",
         key: "forwards_need_source",
-        remaining: true,
+        remaining: "true",
         step: "expect `forbidden` for a forward of a file whose message its sender cannot read",
     },
     RemovedKey {
         section: "conversations",
         key: "strict_teams",
-        remaining: true,
+        remaining: "true",
         step: "with teams, have your back end give each conversation that it begins a `team`, or `teamless`",
     },
     RemovedKey {
         section: "conversations",
         key: "users_use_pseudonyms",
-        remaining: false,
+        remaining: "false",
         step: "have clients name users by their own ids",
+    },
+    RemovedKey {
+        section: "conversations",
+        key: "users_require_encryption",
+        remaining: "true",
+        step: "leave `conversations.encryption` at \"never\" if users must not encrypt",
+    },
+    RemovedKey {
+        section: "push",
+        key: "picture_hosts",
+        remaining: "[]",
+        step: "list its hosts in `profiles.picture_hosts`",
     },
     RemovedKey {
         section: "moderation",
         key: "hide_user_streams",
-        remaining: true,
+        remaining: "true",
         step: "give `bot` to the accounts whose streams others should see",
     },
 ];
@@ -50,12 +62,13 @@ const REMOVED_KEYS: [RemovedKey; 4] = [
 /// Drops the removed keys from the tree, and refuses the values that are gone.
 pub(super) fn drop_removed_keys(tree: &mut Node) -> Result<(), ConfigError> {
     let Value::Table(sections) = &mut tree.value else { return Ok(()) };
-    for RemovedKey { section, key, remaining, step } in REMOVED_KEYS {
+    for &RemovedKey { section, key, remaining, step } in REMOVED_KEYS {
         let Some(Node { value: Value::Table(keys), .. }) = sections.get_mut(section) else { continue };
         let Some(Node { origin, value }) = keys.remove(key) else { continue };
         let is_remaining = match value {
-            Value::Boolean(value) => value == remaining,
-            Value::Untyped(text) => text.parse() == Ok(remaining),
+            Value::Boolean(value) => value.to_string() == remaining,
+            Value::Array(items) => items.is_empty() && remaining == "[]",
+            Value::Untyped(text) => text == remaining || text.is_empty() && remaining == "[]",
             _ => false,
         };
         if !is_remaining {
@@ -80,6 +93,11 @@ impl Config {
                 !conversations.users_open_direct && conversations.lets_users_create_groups(),
                 "conversations.users_create_groups = true",
                 "a user can keep reaching a former match in a group",
+            ),
+            (
+                self.profiles.lets_users_replace_names(),
+                "\"name\" in profiles.users_edit",
+                "users can replace the name that your app gives them, as with \"Support\"",
             ),
             (
                 self.webhooks.url.is_some() && self.webhooks.events == [MessageCreated, UserFirstSeen, DeliveryFailed],

@@ -23,6 +23,9 @@ pub struct ConversationPreview {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture_url: Option<String>,
     /// From the conversation's settings.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub picture_from_app: bool,
+    /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
     /// From the conversation's settings.

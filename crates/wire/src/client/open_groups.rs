@@ -55,6 +55,9 @@ pub struct OpenGroup {
     pub description: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture_url: Option<String>,
+    /// From the conversation's settings.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub picture_from_app: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub r#type: Option<String>,
 }
@@ -63,6 +66,7 @@ impl OpenGroup {
     pub fn new(conversation_id: ConversationId, name: String, members: u64, settings: ConversationSettings) -> Self {
         let [description, picture_url, r#type] = [settings.description, settings.picture_url, settings.r#type]
             .map(|it| Some(it).filter(|it| !it.is_empty()));
-        Self { conversation_id, name, members, description, picture_url, r#type }
+        let picture_from_app = settings.picture_from_app;
+        Self { conversation_id, name, members, description, picture_url, picture_from_app, r#type }
     }
 }

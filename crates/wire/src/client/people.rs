@@ -18,7 +18,7 @@ pub struct ProfileQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ProfileList {
-    /// The known users among those requested, in any order.
+    /// Those of the requested users who exist and are no strangers to the caller, in any order.
     pub users: Vec<Profile>,
 }
 
@@ -30,13 +30,16 @@ pub struct Profile {
     pub name: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avatar_url: Option<String>,
+    /// Whether the back end has set `avatar_url`. Any other picture is shown only if its host is listed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub avatar_from_app: bool,
     /// Whether others can see that the user is online or typing. Only in the user's own profile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
-    /// Who may add the user to groups. Only in the user's own profile, and absent for `everybody`.
+    /// Who may add the user to groups. Only in the user's own profile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
-    /// The app's own data, which everybody can read.
+    /// The app's own data. Somebody whom the user has not answered yet does not get it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
     /// The account that this one was merged into. This user's messages count as that one's.
@@ -45,7 +48,7 @@ pub struct Profile {
     /// The accounts that were merged into this one. Only in the user's own profile.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
-    /// Data that only the app's back end can write, such as a badge. Everybody can read it.
+    /// Data that only the app's back end can write, such as a badge. It is shown like `custom`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app_data: Option<Custom>,
     /// The user's team. Only in the user's own profile.
@@ -70,8 +73,8 @@ pub struct Profile {
 pub struct SyncProfiles {
     /// 1 to 100 users.
     pub users: Vec<ProfileVersion>,
-    /// Up to 100 conversations that the user shares with them. Where strangers are hidden, the server otherwise searches only
-    /// the user's newest 1,000.
+    /// Up to 100 conversations that the user shares with them. Otherwise the server searches the user's newest 1,000, which
+    /// takes longer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conversation_ids: Vec<tertulia_shard_map::ConversationId>,
 }
@@ -175,6 +178,7 @@ impl Profile {
             user_id,
             name: None,
             avatar_url: None,
+            avatar_from_app: false,
             shares_presence: None,
             who_adds_me: None,
             custom: None,
@@ -194,17 +198,16 @@ impl Profile {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProfileChange {
-    /// The display name: 1 to 128 bytes. From then on the token's name is ignored.
+    /// The display name: 1 to 128 bytes. By default, a name from the token or the back end cannot be changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// An http or https URL of up to 2,048 bytes; empty for none.
+    /// An http or https URL of up to 2,048 bytes, on a host in `profiles.picture_hosts`; empty for none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avatar_url: Option<String>,
     /// Whether others see that the user is online or typing. Initially `true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
-    /// Who may add the user to groups. Initially `everybody`. `contacts` are those to whom the user has sent a direct
-    /// message.
+    /// Who may add the user to groups. Initially `contacts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
     /// The app's own data. An empty object removes it.
@@ -244,6 +247,14 @@ fields! {
         #[serde(skip_serializing_if = "Grants::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
         grants: Grants,
+        /// Whether `who_adds_me` was set. Without this, a stored `everybody` stands for the default.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        chose_who_adds: bool,
+        /// Whether the name is the user's own choice.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        chose_name: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        avatar_from_app: bool,
     }
     change ProfileFieldsChange at "";
 
@@ -258,13 +269,23 @@ fields! {
     bot: bool = false, omitted if "std::ops::Not::not";
 }
 
+impl ProfileFields {
+    pub const fn who_adds(&self) -> WhoAddsMe {
+        match self.who_adds_me {
+            WhoAddsMe::Everybody if !self.chose_who_adds => WhoAddsMe::Contacts,
+            chosen => chosen,
+        }
+    }
+}
+
 /// Who may add a user to groups. Blocked users never may, and the app's back end always may.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum WhoAddsMe {
     Everybody,
-    /// Those to whom the user has written in a direct conversation.
+    /// Those to whom the user has written in a direct conversation, those with whom the back end has opened one, and the
+    /// user's team. Under `search.people` it is everybody.
     Contacts,
     Nobody,
 }

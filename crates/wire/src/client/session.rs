@@ -64,13 +64,13 @@ pub struct Welcome {
     /// What the server accepts as attachments. Absent if it stores none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploads: Option<UploadRules>,
-    /// `false` if only the back end creates groups with the setting `encrypted`; otherwise absent.
+    /// `false` if the cluster's policy for encryption is `never`; otherwise absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users_require_encryption: Option<bool>,
-    /// The policy of conversations that have none of their own. Absent if the cluster has none either.
+    /// The policy of conversations that have none of their own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption: Option<EncryptionPolicy>,
-    /// The fields of their profile that users cannot change: any of `name`, `avatar_url` and `custom`.
+    /// The fields of their profile that this user cannot change: any of `name`, `avatar_url` and `custom`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locked_profile_fields: Vec<String>,
     /// The server's time. Run the timers of disappearing messages by it, because a device's clock can be wrong.

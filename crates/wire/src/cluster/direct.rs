@@ -1,7 +1,7 @@
-//! Finds users who share no conversation, for clusters with `conversations.users_open_direct` off.
+//! Finds the users who are strangers to a user.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_shard_map::{ConversationId, Level, UserId};
 
 /// Asks the owner of the user's slot which of `others` are strangers to the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,4 +30,27 @@ pub enum Approach {
     LookUp,
     /// Contacting the other user. Allowed if both are in a conversation that is not closed.
     Reach,
+    /// Seeing more than a name and a picture. Like `LookUp`, but a direct conversation counts only as for `Contact`.
+    Know,
+    /// Being among the other user's contacts: they have written to the user, or the back end has opened a direct
+    /// conversation of the two.
+    Contact,
+}
+
+impl Approach {
+    pub const fn level(self) -> Level {
+        match self {
+            Self::LookUp | Self::Reach => Level::ZERO,
+            Self::Know | Self::Contact => super::LEVEL,
+        }
+    }
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::LookUp => "look_up",
+            Self::Reach => "reach",
+            Self::Know => "know",
+            Self::Contact => "contact",
+        }
+    }
 }

@@ -104,6 +104,8 @@ pub struct PreviewFields {
     pub title: Option<String>,
     pub hidden_until_message: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub picture_from_app: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub encrypted: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<crate::settings::EncryptionPolicy>,

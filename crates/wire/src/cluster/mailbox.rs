@@ -156,6 +156,13 @@ pub struct RowFields {
     /// For a current or former follower of a room: the log entry that last started or ended the following.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub following: Option<EventId>,
+    /// In a direct conversation: whether the user has written, or the back end has opened it. If not, ask the log, because
+    /// a row may lack events.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub accepts: bool,
+    /// The same for the other user.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub accepted: bool,
 }
 
 impl RowFields {
@@ -242,14 +249,25 @@ impl ProfileRecord {
         self.fields.get().filter(|it| it.teamless || !it.team.is_empty()).map(|it| it.team.as_str())
     }
 
+    /// Whether only the app may change the name, unless `profiles.users_edit` says otherwise.
+    pub fn has_name_from_app(&self) -> bool {
+        self.name.is_some() && !self.fields.get().is_some_and(|it| it.chose_name)
+    }
+
+    /// Whether nothing is left of the account but its id, as after an erasure.
+    pub fn is_erased(&self) -> bool {
+        self.disabled && self.name.is_none() && self.fields.get().is_none_or(|it| it.merged_into.is_none())
+    }
+
     /// The part of the profile that other users see.
     pub fn public(&self) -> crate::client::Profile {
-        let ProfileFields { custom, app_data, merged_into, .. } = self.fields.value();
+        let ProfileFields { custom, app_data, merged_into, avatar_from_app, .. } = self.fields.value();
         let [custom, app_data] = [custom, app_data].map(|data| Some(data).filter(|it| !it.is_empty()));
         let (name, avatar_url) = (self.name.clone(), self.avatar_url.clone());
         crate::client::Profile {
             name,
             avatar_url,
+            avatar_from_app,
             custom,
             app_data,
             merged_into,
@@ -281,7 +299,7 @@ impl ProfileRecord {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetProfile {
     pub user: UserId,
-    /// The originating session, which gets no push.
+    /// The originating session, which gets no push, or [`Self::FROM_APP`].
     pub origin: Option<SessionId>,
     pub name: Option<String>,
     /// An empty string removes it.
@@ -292,9 +310,13 @@ pub struct SetProfile {
     pub fields: Open<ProfileFieldsChange>,
 }
 
-/// Subscribes the session to the presence of these users. Presence is shared between the two users of a direct
-/// conversation without a block; anybody else is reported as offline. The answer leaves out the users for whom the node
-/// has no room.
+impl SetProfile {
+    /// The origin of the back end's changes. No session has this id.
+    pub const FROM_APP: Option<SessionId> = Some(SessionId::from_u128(0));
+}
+
+/// Subscribes the session to the presence of these users. A user shares it in a direct conversation that they have accepted
+/// and that has no block; anybody else is reported as offline. The answer leaves out the users for whom the node has no room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchPresence {
     pub slot: Slot,

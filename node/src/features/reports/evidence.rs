@@ -2,7 +2,6 @@
 //!
 //! Everything is read with the reporter's rights, so a report reveals nothing that its reporter could not read.
 
-use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, MessageBody, Open,
@@ -31,14 +30,13 @@ const CONTEXT_BYTES: usize = 32 * 1024;
 /// Returns the report, and the conversation that its evidence is from. A former member may report what it read as a member.
 pub async fn of_report(
     peers: &Peers,
-    config: ConversationsConfig,
     reporter: UserId,
     target: ReportTarget,
     command: CreateReport,
 ) -> Result<(NewReport, Option<ConversationId>), Refusal> {
     let log = |conversation| Log::of(peers, conversation, reporter, Reader::Mailbox);
     let mut particulars = Particulars::default();
-    let (mut verified, mut must_have_profile) = (true, false);
+    let mut verified = true;
     let (kind, subject, conversation, messages) = match target {
         ReportTarget::Message { conversation, message } => {
             let log = log(conversation).await?;
@@ -59,9 +57,6 @@ pub async fn of_report(
                 Err(Refusal::NotFound) if named.is_none() => None,
                 found => Some(found?),
             };
-            // Require a profile only if users may contact strangers anyway. Otherwise the refusal would reveal who has
-            // an account.
-            must_have_profile = !config.has_strangers() && !found.iter().flatten().any(|it| it.sender == user);
             (ReportKind::User, Some(user), found.is_some().then_some(conversation), found.unwrap_or_default())
         }
         ReportTarget::Conversation(conversation) => {
@@ -74,12 +69,11 @@ pub async fn of_report(
     if subject == Some(reporter) {
         return Err(Refusal::Invalid("users cannot report themselves or their own messages".into()));
     }
-    if let Some(user) = subject {
-        match peers.profile(user).await? {
-            Some(profile) => (particulars.user_name, particulars.user_avatar_url) = (profile.name, profile.avatar_url),
-            None if must_have_profile => return Err(Refusal::NotFound),
-            None => {}
-        }
+    // An id without a profile is taken too, because a refusal would reveal who has an account.
+    if let Some(user) = subject
+        && let Some(profile) = peers.profile(user).await?
+    {
+        (particulars.user_name, particulars.user_avatar_url) = (profile.name, profile.avatar_url);
     }
     let report = NewReport {
         kind,

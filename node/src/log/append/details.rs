@@ -8,7 +8,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, Us
 
 use super::{import::Past, rules::target::TargetMessage};
 use crate::store::{
-    ConversationKey, MemberKey, MemberSeniority, PositionKey, Sequel, SequelKey, StoredTarget, TargetKey,
+    ConversationKey, Departure, MemberKey, MemberSeniority, PositionKey, Sequel, SequelKey, StoredTarget, TargetKey,
 };
 
 /// Something to read from the store.
@@ -19,6 +19,7 @@ pub enum Lookup {
     Pair(ConversationKey, DirectPair),
     Member(MemberKey),
     Ban(MemberKey),
+    Departure(MemberKey),
     Target(TargetKey),
     Body(TargetKey),
     Position(PositionKey),
@@ -40,7 +41,7 @@ impl Lookup {
             | Self::Seniority(key)
             | Self::Everybody(key)
             | Self::MembersEver(key) => key.id,
-            Self::Member(key) | Self::Ban(key) | Self::Answer(key, _) => key.conversation,
+            Self::Member(key) | Self::Ban(key) | Self::Departure(key) | Self::Answer(key, _) => key.conversation,
             Self::Target(key) | Self::Body(key) => key.conversation,
             Self::Position(key) => key.conversation,
             Self::Sequel(key) => key.conversation,
@@ -72,6 +73,8 @@ pub(super) struct ConversationDetails {
     pub members_ever: Option<Vec<UserId>>,
     /// Those of the users in the commands who are banned, each with whether only the back end can lift the ban.
     pub bans: HashMap<UserId, bool>,
+    /// How those of the users in the commands who were members have last left.
+    pub departures: HashMap<UserId, Departure>,
     /// The sender and `temp_id` of each agent's answer that was looked up and found in the store.
     pub stored_answers: HashSet<(UserId, String)>,
     pub sequels: HashMap<SequelKey, Sequel>,
@@ -157,6 +160,10 @@ impl Details {
     /// The members of a large group before this batch, where they were looked up.
     pub fn everybody(&self, conversation: ConversationId) -> Option<&[UserId]> {
         self.get(conversation)?.everybody.as_deref()
+    }
+
+    pub(super) fn departure(&self, conversation: ConversationId, user: UserId) -> Option<Departure> {
+        self.get(conversation)?.departures.get(&user).copied()
     }
 
     pub(super) fn is_banned(&self, conversation: ConversationId, user: UserId) -> bool {

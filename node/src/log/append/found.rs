@@ -8,8 +8,8 @@ use tertulia_shard_map::{ConversationId, MessageNo, UserId};
 
 use super::{Details, Log, details::Lookup};
 use crate::store::{
-    ConversationKey, DuplicateKey, MemberSeniority, Sequel, Store, StoreError, StoredConversation, StoredMember,
-    StoredTarget,
+    ConversationKey, Departure, DuplicateKey, MemberSeniority, Sequel, Store, StoreError, StoredConversation,
+    StoredMember, StoredTarget,
 };
 
 /// The result of one [`Lookup`], if the store has anything.
@@ -17,6 +17,7 @@ enum Fact {
     Conversation(Box<StoredConversation>),
     Member(StoredMember),
     Ban { is_locked: bool },
+    Departure(Departure),
     Target(Box<StoredTarget>),
     Body(Bytes),
     Position(MessageNo),
@@ -45,10 +46,11 @@ impl Found {
                 }
             };
         }
-        let (conversations, members, bans, targets, bodies, positions, answers) = try_join!(
+        let (conversations, members, bans, departures, targets, bodies, positions, answers) = try_join!(
             all!(Lookup::Conversation(key) | Lookup::Pair(key, _) => *key, conversations, |it| Fact::Conversation(Box::new(it))),
             all!(Lookup::Member(key) => *key, Store::load_members, Fact::Member),
             all!(Lookup::Ban(key) => *key, Store::load_bans, |is_locked| Fact::Ban { is_locked }),
+            all!(Lookup::Departure(key) => *key, Store::load_departures, Fact::Departure),
             all!(Lookup::Target(key) => *key, Store::load_targets, |it| Fact::Target(Box::new(it))),
             all!(Lookup::Body(key) => *key, Store::load_bodies, Fact::Body),
             all!(Lookup::Position(key) => *key, Store::load_positions, Fact::Position),
@@ -58,7 +60,7 @@ impl Found {
                 |_| Fact::Answer
             ),
         )?;
-        let by_key = [conversations, members, bans, targets, bodies, positions, answers];
+        let by_key = [conversations, members, bans, departures, targets, bodies, positions, answers];
         let mut found = Vec::from_iter(by_key.into_iter().flatten());
         for lookup in lookups {
             let list = match lookup {
@@ -100,6 +102,7 @@ fn note(details: &mut Details, lookup: Lookup, fact: Option<Fact>) {
     let id = lookup.conversation();
     match (&lookup, fact) {
         (Lookup::Ban(key), Some(Fact::Ban { is_locked })) => drop(details.of(id).bans.insert(key.user, is_locked)),
+        (Lookup::Departure(key), Some(Fact::Departure(it))) => drop(details.of(id).departures.insert(key.user, it)),
         (Lookup::Target(key), Some(Fact::Target(target))) => details.add_target(*key, *target),
         (Lookup::Body(key), Some(Fact::Body(body))) => details.set_body(id, key.message, body),
         (Lookup::Position(key), Some(Fact::Position(message_no))) => details.add_position(*key, message_no),

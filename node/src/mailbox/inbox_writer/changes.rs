@@ -19,7 +19,7 @@ pub(super) struct Changes {
     pub rows: Rows,
     pub blocks: BTreeMap<BlockKey, ChangedBlock>,
     pub profiles: BTreeMap<UserId, (Slot, ChangedProfile)>,
-    /// Direct conversations that have begun, or were closed, deleted or opened again.
+    /// Direct conversations that have begun, or were accepted, closed, deleted or opened again.
     pub begun: Vec<(Slot, WatchPair)>,
     /// Changes to report to the push notification tracker, in order.
     pub facts: Vec<Fact>,

@@ -230,9 +230,9 @@ impl InboxWriter {
 }
 
 /// The fields of a direct conversation's row that decide whether the peer sees the user's presence.
-fn visibility_of(row: &InboxRow) -> [bool; 3] {
-    let (has_key, hides_presence) = row.fields.get().map_or((false, false), |it| (it.has_key, it.hides_presence));
-    [row.left_seq.is_some(), has_key, hides_presence]
+fn visibility_of(row: &InboxRow) -> (bool, [bool; 3]) {
+    let flags = row.fields.get().map(|it| [it.has_key, it.hides_presence, it.accepts]);
+    (row.left_seq.is_some(), flags.unwrap_or_default())
 }
 
 enum Filled {

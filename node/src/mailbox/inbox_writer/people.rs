@@ -141,8 +141,10 @@ fn merged(known: Option<StoredProfile>, user: UserId, change: &MergedProfile, at
         MergedProfile::Retired { into, name, avatar_url } => {
             (record.disabled, record.shares_presence) = (true, false);
             record.name = name.clone().or(record.name.take());
+            let keeps_avatar = avatar_url.is_none() || *avatar_url == record.avatar_url;
             record.avatar_url = avatar_url.clone().or(record.avatar_url.take());
             record.fields.change(|fields| {
+                fields.avatar_from_app &= keeps_avatar;
                 fields.merged_into.get_or_insert(*into);
                 fields.sign_outs.cut_off(at_ms, None, &[]);
             });
@@ -179,7 +181,14 @@ fn set(known: Option<StoredProfile>, change: &SetProfile) -> StoredProfile {
     profile.record.shares_presence = change.shares_presence.unwrap_or(profile.record.shares_presence);
     let is_merged = profile.record.fields.get().is_some_and(|fields| fields.merged_into.is_some());
     profile.record.disabled = is_merged || change.disabled.unwrap_or(profile.record.disabled);
-    profile.record.fields.change(|fields| change.fields.value().apply(fields));
+    let (is_from_app, own) = (change.origin == SetProfile::FROM_APP, change.fields.value());
+    profile.record.fields.change(|fields| {
+        own.apply(fields);
+        fields.chose_who_adds |= own.who_adds_me.is_some();
+        fields.chose_name = change.name.as_ref().map_or(fields.chose_name, |_| !is_from_app);
+        fields.avatar_from_app =
+            change.avatar_url.as_ref().map_or(fields.avatar_from_app, |url| is_from_app && !url.is_empty());
+    });
     profile
 }
 
@@ -187,7 +196,8 @@ fn imported(known: Option<StoredProfile>, import: &ImportProfile) -> StoredProfi
     let ImportProfile { change, name_from_token, fields } = import;
     let mut profile = named(known, change.user, change.name.as_deref().filter(|_| *name_from_token));
     profile.record.fields.change(|own| fields.value().apply(own));
-    set(Some(profile), &SetProfile { name: change.name.clone().filter(|_| !name_from_token), ..change.clone() })
+    let name = change.name.clone().filter(|_| !name_from_token);
+    set(Some(profile), &SetProfile { name, origin: SetProfile::FROM_APP, ..change.clone() })
 }
 
 impl InboxWriter {

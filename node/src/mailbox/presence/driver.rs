@@ -11,9 +11,12 @@ use tertulia_runtime::{
     clock,
     rpc::{Connection, ConnectionId, Responder},
 };
-use tertulia_shard_map::{SessionId, UserId};
+use tertulia_shard_map::{SessionId, ShardMap, UserId};
 use tertulia_wire::cluster::{CallReply, PushItem, Refusal};
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::{
+    sync::watch,
+    time::{Instant, MissedTickBehavior, interval, timeout},
+};
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -24,7 +27,7 @@ use super::{
 };
 use crate::{
     metrics as names,
-    store::{Store, Stores},
+    store::{ServedPair, Sharing, Store, StoreError, Stores},
 };
 
 const TICK: Duration = Duration::from_millis(250);
@@ -37,6 +40,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct PresenceParts {
     pub(in super::super) inputs: PresenceInputs,
     pub(in super::super) stores: Stores,
+    pub(in super::super) map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub(in super::super) redis: RedisHandle,
     pub(in super::super) watches_max: usize,
 }
@@ -55,7 +59,7 @@ type Loaded = (Load, Vec<Result<bool, Refusal>>);
 
 /// Runs until `stop`.
 pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let PresenceParts { mut inputs, stores, redis, watches_max } = parts;
+    let PresenceParts { mut inputs, stores, map, redis, watches_max } = parts;
     let mut driver = Driver {
         board: Board::new(watches_max),
         connections: HashMap::new(),
@@ -96,8 +100,8 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
         driver.perform(effects);
         driver.board.take_loads().into_iter().for_each(|load| loads.add(load));
         while let Some(load) = loads.start() {
-            let store = stores.get(&load.store);
-            in_flight.push(look_up(store, load).boxed());
+            let map = map.borrow().clone();
+            in_flight.push(look_up(stores.clone(), map, load).boxed());
         }
     }
     // Refuse the waiting requests now, so that their routers retry with the new owner.
@@ -117,12 +121,12 @@ fn now() -> Now {
     Now { at: Instant::now(), unix_ms: clock::unix_ms() }
 }
 
-async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
+async fn look_up(stores: Stores, map: Option<Arc<ShardMap>>, load: Load) -> Loaded {
     let all = |refusal| vec![Err(refusal); load.pairs.len()];
-    let found = match store {
+    let found = match stores.get(&load.store).zip(map) {
         None => all(Refusal::Internal),
-        Some(store) => match timeout(LOAD_TIMEOUT, store.presence_is_shared(&load.pairs)).await {
-            Ok(Ok(found)) => found.into_iter().map(|is_shared| is_shared.ok_or(Refusal::NotServing)).collect(),
+        Some((store, map)) => match timeout(LOAD_TIMEOUT, are_shared(&store, &stores, &map, &load.pairs)).await {
+            Ok(Ok(found)) => found,
             Ok(Err(error)) => {
                 store.warn("failed to look up presence permissions", &error);
                 all(Refusal::StoreUnavailable)
@@ -131,6 +135,24 @@ async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
         },
     };
     (load, found)
+}
+
+async fn are_shared(
+    store: &Store,
+    stores: &Stores,
+    map: &ShardMap,
+    pairs: &[ServedPair],
+) -> Result<Vec<Result<bool, Refusal>>, StoreError> {
+    let found = store.presence_is_shared(pairs).await?;
+    let undecided = pairs.iter().zip(&found).filter(|(_, sharing)| **sharing == Some(Sharing::IfAccepted));
+    let undecided = Vec::from_iter(undecided.map(|(it, _)| (it.pair.user, it.pair.watcher)));
+    // Those logs can be in other stores, whose failure must not affect the other pairs.
+    let mut accepted = stores.have_accepted(map, &undecided).await.unwrap_or_default().into_iter();
+    let decide = |sharing: Option<Sharing>| match sharing.ok_or(Refusal::NotServing)? {
+        Sharing::IfAccepted => accepted.next().ok_or(Refusal::StoreUnavailable),
+        decided => Ok(decided == Sharing::Yes),
+    };
+    Ok(found.into_iter().map(decide).collect())
 }
 
 impl Driver {

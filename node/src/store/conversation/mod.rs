@@ -2,6 +2,7 @@
 
 pub(super) mod bans;
 pub(super) mod conversations;
+pub(super) mod departures;
 pub(super) mod details;
 pub(super) mod duplicates;
 pub(super) mod followers;

@@ -186,6 +186,7 @@ fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, 
         fields: Open::new(PreviewFields {
             title: set(settings.title),
             hidden_until_message: settings.hidden_until_message,
+            picture_from_app: settings.picture_from_app,
             encrypted: settings.encrypted,
             encryption: Some(settings.encryption).filter(|policy| !policy.is_unset()),
             encryption_on: settings.encryption_on,

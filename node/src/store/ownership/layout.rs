@@ -29,6 +29,7 @@ impl Store {
         moves.client.batch_execute(SETTINGS).await?;
         self.lock_schema(&moves.client).await?;
         if is_old(&moves.client).await? {
+            self.require_keys(&moves.client).await?;
             moves.unsubscribe().await?;
             schema::migrate(&mut moves.client).await?;
             moves.unpublish().await?;

@@ -8,3 +8,4 @@ pub(super) mod layout;
 pub(super) mod lease;
 pub(super) mod partitions;
 pub(super) mod schema;
+pub(super) mod unset_keys;

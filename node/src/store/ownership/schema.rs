@@ -48,6 +48,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V37__lease"
     "V38__closed_recovery"
     "V39__bans_as_rows"
+    "V40__safe_defaults"
 );
 
 macro_rules! functions {
@@ -136,10 +137,11 @@ impl Store {
     /// Fails for a store [in the old layout](Self::has_old_layout).
     pub async fn migrated(&self) -> Result<Client, StoreError> {
         let mut client = self.connect("schema").await?;
+        client.batch_execute(SET_LONG_TIMEOUT).await?;
+        self.require_keys(&client).await?;
         if layout::is_old(&client).await? {
             return Err(StoreError::OldLayout);
         }
-        client.batch_execute(SET_LONG_TIMEOUT).await?;
         self.lock_schema(&client).await?;
         migrate(&mut client).await?;
         // The migrations leave a new store in the old layout. It is empty, so this is quick.
@@ -238,6 +240,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(sql_names::expand(FUNCTIONS).as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (39, "2550186e6c30ec3f"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (40, "2550186e6c30ec3f"), "the hash may change only with the number");
     }
 }

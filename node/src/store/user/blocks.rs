@@ -77,6 +77,15 @@ pub struct ServedPair {
     pub pair: WatchPair,
 }
 
+/// What a mailbox says about whether its user shares presence with a watcher.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sharing {
+    Yes,
+    No,
+    /// Their conversation's log decides.
+    IfAccepted,
+}
+
 impl Store {
     /// Loads the stored blocks for each key, in order.
     pub async fn load_blocks(&self, keys: &[BlockKey]) -> Result<Vec<StoredBlock>, StoreError> {
@@ -112,9 +121,9 @@ impl Store {
         Ok(BlocksPage { users, has_more })
     }
 
-    /// For each pair, in order: whether the two share an open direct conversation, neither blocks the other, and the user shares
-    /// presence at all. `None` if this node does not own the user's slot.
-    pub async fn presence_is_shared(&self, pairs: &[ServedPair]) -> Result<Vec<Option<bool>>, StoreError> {
+    /// For each pair, in order: whether the user has accepted an open direct conversation of the two, neither blocks the other,
+    /// and the user shares presence at all. `None` if this node does not own the user's slot.
+    pub async fn presence_is_shared(&self, pairs: &[ServedPair]) -> Result<Vec<Option<Sharing>>, StoreError> {
         let (node, incarnation) = self.writer_columns();
         let users = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.user));
         let watchers = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.watcher));
@@ -128,15 +137,21 @@ impl Store {
         let (mut shared, mut undecided) = (vec![None; pairs.len()], Vec::new());
         for (index, row) in self.rows_of_keys(&client, SEEN, pairs, |it| it.slot, columns).await? {
             let (is_owned, is_allowed): (bool, bool) = (row.try_get(1)?, row.try_get(2)?);
-            let is_shared = is_allowed && any_row(&row, 3, |it| !it.hides_presence)?;
-            shared[index] = is_owned.then_some(is_shared);
-            undecided.extend((is_owned && is_allowed && !is_shared).then_some(index));
+            let sharing = match is_allowed && any_row(&row, 3, |it| !it.hides_presence)? {
+                true if any_row(&row, 3, |it| it.accepts)? => Sharing::Yes,
+                true => Sharing::IfAccepted,
+                false => Sharing::No,
+            };
+            shared[index] = is_owned.then_some(sharing);
+            undecided.extend((is_owned && is_allowed && sharing != Sharing::Yes).then_some(index));
         }
         if !undecided.is_empty() {
             let keyed: Vec<ServedPair> = undecided.iter().map(|&index| pairs[index]).collect();
             let columns = |pairs: &[&ServedPair]| vec![users(pairs), watchers(pairs)];
             for (index, row) in self.rows_of_keys(&client, KEYED, &keyed, |it| it.slot, columns).await? {
-                shared[undecided[index]] = Some(any_row(&row, 1, |it| it.has_key && !it.hides_presence)?);
+                if any_row(&row, 1, |it| it.has_key && !it.hides_presence)? {
+                    shared[undecided[index]] = Some(Sharing::Yes);
+                }
             }
         }
         Ok(shared)

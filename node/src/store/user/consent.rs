@@ -1,8 +1,10 @@
-//! Reads whether users allow another user to add them to a group. The same snapshot checks that this node owns the
-//! slot.
+//! Reads who may add a user to groups, and whom a user has accepted as a contact.
 
+use std::collections::BTreeMap;
+
+use futures_util::future::try_join_all;
 use tertulia_connect::sql;
-use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
+use tertulia_shard_map::{DirectPair, ShardMap, UserId};
 use tertulia_wire::{
     client::{ProfileFields, WhoAddsMe},
     cluster::WhoAdds,
@@ -10,10 +12,10 @@ use tertulia_wire::{
 use tokio_postgres::Row;
 
 use crate::store::{
-    Store, StoreError,
+    MemberKey, Store, StoreError, Stores,
+    connections::look_up::column_of,
     connections::meter::Query,
     connections::of_users::{ServedUser, USER_COLUMNS, of_users},
-    conversation::history::{owned, owner},
     conversation::record::open,
     conversation_column, user_column,
 };
@@ -23,35 +25,76 @@ const WHO_ADDS: &str = of_users!(
     "(SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = $6) IS TRUE, \
      (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id)"
 );
-/// Uses the partition's index on (conversation_id, sender_id, temp_id). Only a message counts, also a shadowed one
-/// (129).
-const HAS_WRITTEN: &str = sql!(concat!(
-    "SELECT ",
-    owner!(),
-    ", EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.sender_id = $6 \
-               AND e.kind IN (@message, @shadowed_message) AND e.seq + 0 > (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5))"
-));
+/// Whether a user has a message in a direct conversation, also a shadowed one, or the back end has opened it: the opening's
+/// `temp_id` says so. Any node may run it while the store has the slot. Uses the partition's index on (conversation_id,
+/// sender_id, temp_id).
+const ACCEPTED: &str = sql!(
+    "SELECT want.ord, EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), found.* \
+     FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (id, user_id, ord) LEFT JOIN LATERAL (SELECT \
+         EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id AND e.sender_id = want.user_id \
+             AND e.kind IN (@message, @shadowed_message) AND e.seq + 0 > c.deleted_seq OFFSET 0) \
+         OR EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id \
+             AND e.sender_id = '00000000-0000-0000-0000-000000000000' AND starts_with(e.temp_id, chr(2) || 'opened:') \
+             AND e.seq + 0 > c.deleted_seq OFFSET 0) \
+         FROM conversation c WHERE c.slot = $1 AND c.id = want.id LIMIT 1) found ON true"
+);
 
 impl Store {
-    pub async fn who_adds(&self, users: &[ServedUser], adder: UserId) -> Result<Vec<WhoAdds>, StoreError> {
+    /// Where users are public, everybody is a contact.
+    pub async fn who_adds(
+        &self,
+        users: &[ServedUser],
+        adder: UserId,
+        are_public: bool,
+    ) -> Result<Vec<WhoAdds>, StoreError> {
         let of_user = |(user, row): (UserId, Row)| {
             let fields = open::<ProfileFields>(&row, USER_COLUMNS + 1)?.value();
             let is_closed = row.try_get(USER_COLUMNS)? || fields.merged_into.is_some();
-            Ok(WhoAdds { user, who: if is_closed { WhoAddsMe::Nobody } else { fields.who_adds_me } })
+            let who = match fields.who_adds() {
+                _ if is_closed => WhoAddsMe::Nobody,
+                WhoAddsMe::Contacts if are_public => WhoAddsMe::Everybody,
+                who => who,
+            };
+            Ok(WhoAdds { user, who })
         };
         self.rows_of_users((Query::Consent, WHO_ADDS), users, Some(adder)).await?.into_iter().map(of_user).collect()
     }
 
-    pub async fn has_written(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        conversation: ConversationId,
-        user: UserId,
-    ) -> Result<bool, StoreError> {
-        let (claim, conversation, user) =
-            (self.claim(slot, epoch), conversation_column(conversation), user_column(user));
-        let rows = self.ask(Query::Consent, HAS_WRITTEN, &claim.and(&[&conversation, &user])).await?;
-        Ok(owned(&rows)?.try_get(1)?)
+    /// For each key, in order, whether the log shows that the user has accepted the direct conversation.
+    pub async fn have_accepted(&self, keys: &[MemberKey]) -> Result<Vec<bool>, StoreError> {
+        let columns = |keys: &[&MemberKey]| {
+            vec![
+                column_of(keys, |key| conversation_column(key.conversation)),
+                column_of(keys, |key| user_column(key.user)),
+            ]
+        };
+        let read = |row: &Row| match row.try_get(1)? {
+            true => Ok(row.try_get::<_, Option<bool>>(2)? == Some(true)),
+            false => Err(StoreError::NotOwner),
+        };
+        let found = self.look_up(ACCEPTED, keys, |key| key.slot, columns, read).await?;
+        Ok(found.into_iter().map(Option::unwrap_or_default).collect())
+    }
+}
+
+impl Stores {
+    /// For each two users, in order, whether the first has accepted their direct conversation without a key.
+    pub async fn have_accepted(&self, map: &ShardMap, pairs: &[(UserId, UserId)]) -> Result<Vec<bool>, StoreError> {
+        let mut by_store = BTreeMap::<_, (Vec<usize>, Vec<MemberKey>)>::new();
+        for (index, &(user, other)) in pairs.iter().enumerate() {
+            let conversation = DirectPair::new(user, other).conversation_id();
+            let slot = map.slot_of_conversation(conversation);
+            let (indexes, keys) = by_store.entry(map.slot(slot).store).or_default();
+            indexes.push(index);
+            keys.push(MemberKey { slot, conversation, user });
+        }
+        let mut reads = Vec::new();
+        for (id, (indexes, keys)) in by_store {
+            let store = self.get(&id).ok_or(StoreError::Unavailable(None))?;
+            reads.push(async move { store.have_accepted(&keys).await.map(|found| indexes.into_iter().zip(found)) });
+        }
+        let mut accepted = vec![false; pairs.len()];
+        try_join_all(reads).await?.into_iter().flatten().for_each(|(index, it)| accepted[index] = it);
+        Ok(accepted)
     }
 }

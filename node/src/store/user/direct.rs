@@ -81,6 +81,8 @@ pub struct Candidate {
     /// `None` for a group.
     pub peer: Option<UserId>,
     pub has_key: bool,
+    /// Whether the row shows that the peer has accepted the conversation.
+    pub is_accepted: bool,
 }
 
 impl Store {
@@ -101,8 +103,8 @@ impl Store {
         for row in &rows {
             let Some(conversation) = row.try_get::<_, Option<Uuid>>(1)?.map(conversation_from) else { break };
             let peer = row.try_get::<_, Option<Uuid>>(2)?.map(user_from);
-            let has_key = open::<RowFields>(row, 3)?.get().is_some_and(|it| it.has_key);
-            candidates.push(Candidate { conversation, peer, has_key });
+            let RowFields { has_key, accepted, .. } = open::<RowFields>(row, 3)?.value();
+            candidates.push(Candidate { conversation, peer, has_key, is_accepted: has_key || accepted });
         }
         Ok(candidates)
     }

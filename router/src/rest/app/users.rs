@@ -98,6 +98,7 @@ impl From<ProfileRecord> for AppUser {
             shares_presence: _,
             disabled: _,
             external: _,
+            avatar_from_app: _,
         } = profile(record, user);
         Self {
             user_id,
@@ -151,12 +152,11 @@ pub async fn change_user_as_app(
     }
     let profile = ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom };
     profile.validate()?;
-    app.moderation().pictures().check(profile.avatar_url.as_ref())?;
     let fields = Open::new(ProfileFieldsChange { app_data, team, teamless, bot, ..profile.fields() });
     fields.value().validate()?;
     let ProfileChange { name, avatar_url, shares_presence, .. } = profile;
     let user = path.user_id;
-    let change = SetProfile { user, origin: None, name, avatar_url, shares_presence, disabled, fields };
+    let change = SetProfile { user, origin: SetProfile::FROM_APP, name, avatar_url, shares_presence, disabled, fields };
     let record = app.ask().set_profile(&change).await?;
     if disabled == Some(false) && user.is_mapped() {
         // The text of an erased user's id is not stored while they are disabled.
@@ -164,12 +164,14 @@ pub async fn change_user_as_app(
         app.ask().set_profile(&change).await?;
     }
     app.changed(user);
-    Ok(Json(if app.has(Resource::Users, Access::Read) { record } else { as_written(record, change) }.into()))
+    Ok(Json(if app.has(Resource::Users, Access::Read) { record.into() } else { as_written(record, change) }))
 }
 
 /// A profile without the optional fields that the change has not set.
-fn as_written(record: ProfileRecord, change: SetProfile) -> ProfileRecord {
+fn as_written(record: ProfileRecord, change: SetProfile) -> AppUser {
     let mut fields = Open::default();
     fields.change(|fields| change.fields.value().apply(fields));
-    ProfileRecord { name: change.name, avatar_url: change.avatar_url.and(record.avatar_url), fields, ..record }
+    let record =
+        ProfileRecord { name: change.name, avatar_url: change.avatar_url.and(record.avatar_url), fields, ..record };
+    AppUser { who_adds_me: change.fields.value().who_adds_me, ..record.into() }
 }

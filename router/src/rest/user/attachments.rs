@@ -78,8 +78,11 @@ pub async fn announce_attachment(
     let ask = user.ask();
     // Check first, so that no rate limit is used up when attachments are disabled.
     available(&ask)?;
-    ask.count_all(&[Action::Upload, Action::UploadOfDay].map(|action| LimitKey::of_user(user.id(), action))).await?;
-    announce(&ask, user.id(), body)
+    ask.count(LimitKey::of_user(user.id(), Action::Upload)).await?;
+    let size_bytes = body.size_bytes;
+    let announced = announce(&ask, user.id(), body)?;
+    ask.limits.admit_upload(user.id(), size_bytes).await.map_err(|limited| ask.refused_by(limited))?;
+    Ok(announced)
 }
 
 /// Complete an upload

@@ -33,7 +33,7 @@ pub struct OwnProfileChange {
 
 /// Get users
 ///
-/// Returns the given users who have signed in at least once, in any order.
+/// Returns those of the given users who have signed in at least once and are no strangers to you, in any order.
 #[utoipa::path(get, path = "/v1/users", tag = "Users", params(UsersParams),
     responses((status = 200, description = "The users that exist", body = ProfileList)))]
 pub async fn get_users(user: AsUser, Query(params): Query<UsersParams>) -> Result<Json<ProfileList>, Problem> {
@@ -45,9 +45,9 @@ pub async fn get_users(user: AsUser, Query(params): Query<UsersParams>) -> Resul
     responses((status = 200, description = "The user", body = Profile)))]
 pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<Profile>, Problem> {
     let profile = one(&user, path.user_id).await?;
-    profile
-        .map(Json)
-        .ok_or_else(|| Problem::new(ErrorCode::NotFound, "user not found; they may not have signed in yet"))
+    profile.map(Json).ok_or_else(|| {
+        Problem::new(ErrorCode::NotFound, "user not found; they may be a stranger, or not have signed in yet")
+    })
 }
 
 /// Get your own profile
@@ -55,7 +55,8 @@ pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<P
     responses((status = 200, description = "The profile", body = Profile)))]
 pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
     let known = one(&user, user.id()).await?;
-    let bare = || Profile { shares_presence: Some(true), ..Profile::bare(user.id()) };
+    let bare =
+        || Profile { shares_presence: Some(true), who_adds_me: Some(WhoAddsMe::Contacts), ..Profile::bare(user.id()) };
     Ok(Json(known.unwrap_or_else(bare)))
 }
 

@@ -156,16 +156,16 @@ impl Core {
 
     fn welcome(&mut self, identity: Box<Identity>, attached: Attached, now: Now) -> Welcome {
         let shares_presence = attached.profile.shares_presence;
+        let locked_profile_fields = self.shared.moderation.fixed_fields(Some(&attached.profile));
         let mut user = profile(attached.profile, identity.user);
         user.name = user.name.or_else(|| identity.name.clone());
         let welcome = self.welcome_without_mailbox(user, identity.expires_in_ms(now.unix_ms), now);
         self.phase = Phase::Active { identity, shares_presence, renewals: None };
-        Welcome { rev: attached.rev, in_large_group: attached.in_large_group, ..welcome }
+        Welcome { rev: attached.rev, in_large_group: attached.in_large_group, locked_profile_fields, ..welcome }
     }
 
     pub(super) fn welcome_without_mailbox(&mut self, user: Profile, token_expires_in_ms: u64, now: Now) -> Welcome {
         let (policy, conversations) = (&self.shared.policy, self.shared.moderation.conversations());
-        let is_never_encrypted = conversations.encryption == EncryptionPolicy::Never;
         self.bearer = None;
         self.level = self.shared.routes.level();
         Welcome {
@@ -179,9 +179,9 @@ impl Core {
             uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),
             users_create_groups: (!conversations.lets_users_create_groups()).then_some(false),
-            users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
+            users_require_encryption: (conversations.encryption == EncryptionPolicy::Never).then_some(false),
             encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
-            locked_profile_fields: self.shared.moderation.locked_fields().map(|it| it.as_str().to_owned()).collect(),
+            locked_profile_fields: self.shared.moderation.fixed_fields(None),
             now_ms: Some(now.unix_ms),
             token_expires_in_ms: Some(token_expires_in_ms),
             limits: SessionLimits {

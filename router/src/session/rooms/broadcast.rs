@@ -117,6 +117,7 @@ async fn senders(shared: &Shared, records: &[EventRecord], pinned: &[EventRecord
     records
         .map(|it| Profile {
             bot: it.fields.get().is_some_and(|fields| fields.bot),
+            avatar_from_app: it.fields.get().is_some_and(|fields| fields.avatar_from_app),
             name: it.name,
             avatar_url: it.avatar_url,
             ..Profile::bare(it.user)

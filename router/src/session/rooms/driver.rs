@@ -271,5 +271,10 @@ impl Driver {
 }
 
 fn steps(shared: &Shared) -> Steps<'_> {
-    Steps { routes: &shared.routes, deadline: Instant::now() + CALL_TIMEOUT, trace: None }
+    Steps {
+        routes: &shared.routes,
+        limits: &crate::limits::UNLIMITED,
+        deadline: Instant::now() + CALL_TIMEOUT,
+        trace: None,
+    }
 }

@@ -2,6 +2,7 @@
 
 mod app_data;
 mod as_user;
+mod contacts;
 mod encrypted;
 mod keyed;
 mod ownership;

@@ -184,12 +184,7 @@ async fn the_node_package_exports_and_erases_a_team() {
 #[tokio::test]
 async fn the_marketplace_examples_back_end_controls_names_pictures_and_offers() {
     let scopes = "conversations:read,conversations:write,messages:write,app-data:read,app-data:write,ownership:write";
-    let settings = [
-        ("auth.api_keys.test.scopes", scopes),
-        ("profiles.users_edit", ""),
-        ("profiles.picture_hosts", "127.0.0.1"),
-        ("conversations.users_open_direct", "false"),
-    ];
+    let settings = [("auth.api_keys.test.scopes", scopes), ("conversations.users_open_direct", "false")];
     let stage = Stage::start_with("node", &settings).await;
     stage.run(Path::new("node"), &["tests/marketplace.mjs"]).await;
     stage.cluster.assert_no_errors();
@@ -199,8 +194,6 @@ async fn the_marketplace_examples_back_end_controls_names_pictures_and_offers() 
 async fn the_matching_example_passes_its_tests_against_a_cluster() {
     let settings = [
         ("auth.api_keys.test.scopes", "users:write,conversations:write,messages:write,ownership:write,feed:read"),
-        ("profiles.users_edit", ""),
-        ("profiles.picture_hosts", ""),
         ("conversations.users_open_direct", "false"),
         ("webhooks.events", "message.unread"),
         ("webhooks.unread_after_ms", "1000"),

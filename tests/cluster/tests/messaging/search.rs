@@ -145,7 +145,7 @@ async fn the_index_holds_only_text_a_searcher_may_read_and_drops_stale_text() {
 #[tokio::test]
 async fn the_search_index_recovers_after_a_crash_or_move_and_one_failed_store_gives_partial_results() {
     let builder = Cluster::builder().nodes(2).routers(1).stores(2).slots(16).long_timeouts().long_timeouts_for_moves();
-    let cluster = builder.set("search.tidy_ms", 200).set("search.people", true).start().await;
+    let cluster = builder.set("search.tidy_ms", 200).start().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let (me, needle) = (ana.user(), json!({ "text": "needle" }));
     // More than one step of indexing, and than one page.

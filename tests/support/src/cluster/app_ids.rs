@@ -17,9 +17,17 @@ impl Cluster {
 
     /// The same, with the claim `team`.
     pub fn login_in_team(&self, id: &str, team: Option<&str>) -> Login {
+        self.signed(id, id.chars().take(20).collect(), team)
+    }
+
+    pub fn token_without_name(&self, id: &str) -> String {
+        self.signed(id, String::new(), None).token
+    }
+
+    fn signed(&self, id: &str, name: String, team: Option<&str>) -> Login {
         let pem = std::fs::read(self.folder.join("pki/jwt.key.pem")).expect("the cluster has a signing key");
         let key = EncodingKey::from_ec_pem(&pem).expect("it is one");
-        let (now, name) = (self.now_ms() / 1000, id.chars().take(20).collect::<String>());
+        let now = self.now_ms() / 1000;
         let claims = json!({
             "sub": id, "name": name, "iss": "tertulia-test", "aud": "tertulia", "iat": now, "exp": now + TOKEN_LIFE_S,
             "team": team,

@@ -51,11 +51,20 @@ pub struct Builder {
     release: Option<Release>,
 }
 
+/// What most tests need in order to set a scene quickly: any user adds any other to a group, encrypts and sets pictures.
+const OPEN: [(&str, &str); 3] = [
+    ("search.people", "true"),
+    ("conversations.encryption", "allowed"),
+    ("profiles.picture_hosts", "example.org,example.com"),
+];
+
 impl Default for Builder {
     fn default() -> Self {
         Self {
             shape: Shape { nodes: 3, routers: 2, workers: 0, stores: 2, slots: SLOTS, has_standby: false },
-            settings: CALM.map(|(key, value)| (key.to_owned(), value.to_string())).into(),
+            settings: (CALM.into_iter().map(|(key, value)| (key.to_owned(), value.to_string())))
+                .chain(OPEN.map(|(key, value)| (key.to_owned(), value.to_owned())))
+                .collect(),
             on_hosts: false,
             on_disks: false,
             has_bucket: false,
@@ -104,6 +113,12 @@ impl Builder {
     /// Uses the product's default timings for failure detection: for tests of how soon a take-over happens.
     pub fn as_shipped(mut self) -> Self {
         self.settings.retain(|(known, _)| CALM.iter().all(|(key, _)| key != known));
+        self
+    }
+
+    /// Uses the product's defaults for what users may do with each other. Call it before [`set`](Self::set).
+    pub fn with_default_privacy(mut self) -> Self {
+        self.settings.retain(|(known, _)| OPEN.iter().all(|(key, _)| key != known));
         self
     }
 

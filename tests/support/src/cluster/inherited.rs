@@ -41,8 +41,11 @@ impl Inherited {
         let configuration = release.read_in(archive, "cluster.toml");
         let count = |kind: &str| configuration.matches(&format!("\n[{kind}.")).count() as u32;
         let builder = Builder::default().nodes(count("nodes")).stores(count("stores")).routers(1).workers(1);
+        // What an upgrade asks of a cluster with encryption and pictures.
+        let decisions = [("conversations.encryption", "allowed"), ("profiles.picture_hosts", "example.org")];
+        let decisions = decisions.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
         // The checks send more requests than the limits allow.
-        let mut cluster = builder.set("limits.enabled", false).prepare();
+        let mut cluster = builder.with_default_privacy().set("limits.enabled", false).set_all(decisions).prepare();
         let files = cluster.folder.join("inherited");
         release.unpack(archive, &files);
         // Its configuration names paths from the folder that both are in.

@@ -9,10 +9,28 @@ pub struct ConversationsConfig {
     pub users_open_direct: bool,
     /// `None` follows `users_open_direct`.
     pub users_create_groups: Option<bool>,
-    pub users_require_encryption: bool,
+    /// `Unset` acts like `Never`, except that a node refuses to upgrade a store in which encryption is used.
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
     pub teams: Teams,
+    /// `search.people`.
+    #[serde(skip)]
+    pub users_are_public: bool,
+    /// Whether `limits.people_per_day` applies.
+    #[serde(skip)]
+    pub counts_new_peers: bool,
+}
+
+impl crate::config::Config {
+    /// `[conversations]`, with what other sections add to its rules.
+    pub fn conversation_rules(&self) -> ConversationsConfig {
+        ConversationsConfig {
+            encryption: self.conversations.encryption.or(EncryptionPolicy::Never),
+            users_are_public: self.search.people,
+            counts_new_peers: self.limits.enabled && self.limits.people_per_day > 0,
+            ..self.conversations
+        }
+    }
 }
 
 impl ConversationsConfig {
@@ -20,8 +38,8 @@ impl ConversationsConfig {
         self.users_create_groups.unwrap_or(self.users_open_direct)
     }
 
-    /// Whether there can be users who must not learn of each other.
-    pub const fn has_strangers(&self) -> bool {
+    /// Whether there can be users who must not reach each other.
+    pub const fn keeps_users_apart(&self) -> bool {
         !self.users_open_direct || self.teams.are_on()
     }
 }
@@ -59,10 +77,11 @@ impl Default for ConversationsConfig {
         Self {
             users_open_direct: true,
             users_create_groups: None,
-            users_require_encryption: true,
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
             teams: Teams::Unset,
+            users_are_public: false,
+            counts_new_peers: false,
         }
     }
 }

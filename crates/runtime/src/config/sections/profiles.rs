@@ -5,29 +5,25 @@ use tertulia_wire::client::PublicField;
 
 use crate::config::Domain;
 
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ProfilesConfig {
-    pub users_edit: Vec<PublicField>,
-    /// `None` allows any host.
+    /// `None` allows all fields, but not to replace a name that the app has given.
+    pub users_edit: Option<Vec<PublicField>>,
+    /// `None` acts like an empty list, except that a node refuses to upgrade a store that has pictures.
     pub picture_hosts: Option<Vec<Domain>>,
-}
-
-impl Default for ProfilesConfig {
-    fn default() -> Self {
-        Self { users_edit: PublicField::ALL.to_vec(), picture_hosts: None }
-    }
 }
 
 impl ProfilesConfig {
     pub fn is_locked(&self, field: PublicField) -> bool {
-        !self.users_edit.contains(&field)
+        self.users_edit.as_ref().is_some_and(|fields| !fields.contains(&field))
     }
-}
 
-impl crate::config::Config {
-    /// The one list that `profiles.picture_hosts` and `push.picture_hosts` form.
-    pub fn picture_hosts(&self) -> Vec<Domain> {
-        self.profiles.picture_hosts.iter().flatten().chain(&self.push.picture_hosts).cloned().collect()
+    pub fn lets_users_replace_names(&self) -> bool {
+        self.users_edit.as_ref().is_some_and(|fields| fields.contains(&PublicField::Name))
+    }
+
+    pub fn picture_hosts(&self) -> &[Domain] {
+        self.picture_hosts.as_deref().unwrap_or_default()
     }
 }

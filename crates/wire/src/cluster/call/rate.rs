@@ -25,6 +25,10 @@ pub enum Action {
     Upload,
     /// Uploads, counted over a day.
     UploadOfDay,
+    /// The bytes of uploads, counted over a day.
+    UploadBytesOfDay,
+    /// The people who are newly reached, counted over a day.
+    PeopleOfDay,
     /// Writing, querying or claiming keys for end-to-end encryption; only over REST
     Keys,
     /// A page of a conversation, of its members, of the list of conversations or of blocks. Each router counts these alone
@@ -50,6 +54,8 @@ impl Action {
             Self::Account => "account",
             Self::Upload => "uploads",
             Self::UploadOfDay => "uploads_per_day",
+            Self::UploadBytesOfDay => "upload_mib_per_day",
+            Self::PeopleOfDay => "people_per_day",
             Self::Keys => "keys",
             Self::Read => "reads",
             Self::Search => "searches",

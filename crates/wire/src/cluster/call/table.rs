@@ -156,7 +156,7 @@ calls! {
             => { from: ROUTERS | NODES, rate: reads_of(read.history.reader), users: [] }
         Threads(read: ThreadsRead) -> CallReply::Threads(Vec<ThreadRecord>) as "threads"
             => { from: ROUTERS, rate: reads(read.user), users: [] }
-        /// Whether the user has created any event in the conversation.
+        /// Whether the user has [accepted](Approach::Contact) the direct conversation. Asked below `LEVEL`.
         HasWritten { conversation: ConversationId, user: UserId } -> CallReply::HasWritten(bool) as "has_written"
             => { from: ROUTERS, rate: None, users: [] }
 
@@ -225,7 +225,7 @@ calls! {
         CheckUnread(check: UnreadCheck) -> CallReply::CheckUnread(StillUnread) as "check_unread"
             => { from: WORKERS, rate: None, users: [] }
         Strangers(read: StrangersRead) -> CallReply::Strangers(Vec<UserId>) as "strangers"
-            => { from: ROUTERS, rate: None, users: [] }
+            => { from: ROUTERS, level: read.approach.level(), rate: None, users: [] }
         List(call: Box<ListCall>) as "list" => family
         /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, `Writer`, or a list of streams.
         Live(live: Box<LiveCall>) -> CallReply as "live"

@@ -133,6 +133,14 @@ impl Wanted<'_> {
         self.messages(append);
         self.answers(append);
         self.bans(bans::concerned(append));
+        let returning = match &append.action {
+            Action::Add { users } if append.authority == Authority::Member => &users[..],
+            Action::Join { code: Some(_) } => slice::from_ref(&append.sender),
+            _ => &[],
+        };
+        for user in returning.iter().filter(|user| conversation.member(**user).is_none()) {
+            self.add(Lookup::Departure(self.key_of(*user)));
+        }
         if matches!(append.action, Action::DeleteConversation) {
             self.add(Lookup::MembersEver(self.key));
         }

@@ -17,6 +17,10 @@ pub fn allow_start(config: ConversationsConfig, conversation: &Conversation, app
         _ if append.authority == Authority::App || has_begun(conversation) => return Ok(()),
         (Action::Create { .. }, _) if !config.lets_users_create_groups() => "create a group",
         (_, Some(peer)) if !config.users_open_direct && peer != append.sender => "open a direct conversation",
+        // The router counts the peer when it looks the two up.
+        (_, Some(peer)) if config.counts_new_peers && peer != append.sender => {
+            return append.people().map(drop).ok_or(Refusal::NeedsPeople);
+        }
         _ => return Ok(()),
     };
     Err(Refusal::NotAllowed(format!("only the app's back end can {what}")))

@@ -15,35 +15,39 @@ impl CommandContext<'_, '_> {
     /// The conversation's policy, or else the cluster's.
     fn encryption_policy(&self) -> EncryptionPolicy {
         let own = self.conversation.settings.get().map(ConversationSettings::encryption_policy);
-        own.unwrap_or_default().or(self.config.encryption)
+        own.unwrap_or_default().or(self.config.encryption).or(EncryptionPolicy::Never)
     }
 
     pub fn requires_encryption(&self) -> bool {
         self.encryption_policy() == EncryptionPolicy::Required
     }
 
-    /// Whether the members' devices must encrypt, or are asked to.
+    /// Whether the members' devices must encrypt.
     pub fn is_encrypted(&self) -> bool {
-        self.requires_encryption() || self.conversation.settings.get().is_some_and(|it| it.encryption_on)
+        let settings = self.conversation.settings.get();
+        settings.map_or_else(|| self.requires_encryption(), |it| it.needs_ciphertext(self.config.encryption))
     }
 
-    /// The app has no keys, so it may write plain text, but only in its own name.
-    pub fn allow_plain_text(&self, author: UserId) -> Result<(), Refusal> {
-        if author != APP && self.requires_encryption() { Err(Refusal::not_encrypted()) } else { Ok(()) }
+    /// The app has no keys, so it may write plain text. Where encryption is required, it may only in its own name.
+    pub fn allow_plain_text(&self, author: UserId, authority: Authority) -> Result<(), Refusal> {
+        let is_refused = match authority {
+            Authority::Member => self.is_encrypted(),
+            Authority::App => author != APP && self.requires_encryption(),
+        };
+        if is_refused { Err(Refusal::not_encrypted()) } else { Ok(()) }
     }
 
     /// Refuses a message or an edit that the policy does not allow. `author` is the sender of the message. Imports are
     /// exempt: they may predate the policy.
     pub fn allow_body(&self, append: &Append, author: UserId, body: &[u8]) -> Result<(), Refusal> {
         match self.encryption_policy() {
-            EncryptionPolicy::Unset => Ok(()),
             _ if append.is_imported() => Ok(()),
             EncryptionPolicy::Never if has_ciphertext(body) => Err(Refusal::never_encrypted()),
             EncryptionPolicy::Allowed if self.awaits_turning_on() && has_ciphertext(body) => Err(Refusal::NotAllowed(
                 "encryption is not turned on in this conversation: it needs the setting `encryption_on`".into(),
             )),
-            EncryptionPolicy::Required if !decode_message(body).is_ok_and(|body| body.is_fully_encrypted()) => {
-                self.allow_plain_text(author).and_then(|()| self.allow_plain_text(append.sender))
+            _ if self.is_encrypted() && !decode_message(body).is_ok_and(|body| body.is_fully_encrypted()) => {
+                [author, append.sender].into_iter().try_for_each(|user| self.allow_plain_text(user, append.authority))
             }
             _ => Ok(()),
         }
@@ -77,7 +81,7 @@ pub fn checked(
     if before.encryption_on && change.encryption_on == Some(false) && append.authority == Authority::Member {
         return Err(Refusal::NotAllowed("only the app's back end turns `encryption_on` off".into()));
     }
-    let policy = own.or(context.config.encryption);
+    let policy = own.or(context.config.encryption).or(EncryptionPolicy::Never);
     let turns_on = change.encrypted == Some(true) || change.encryption_on == Some(true);
     if turns_on && policy == EncryptionPolicy::Never && !before.encrypted && !copies_settings(append) {
         return Err(Refusal::never_encrypted());

@@ -21,7 +21,7 @@ use super::{
     rights::{APP, Act},
     teams, update,
 };
-use crate::store::{MemberPast, MemberSeniority, WrittenMember};
+use crate::store::{Departure, MemberPast, MemberSeniority, WrittenMember};
 
 /// Why a change is not made now.
 pub enum NotApplied {
@@ -137,9 +137,12 @@ fn add(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) 
     {
         return Err(Refusal::NotAllowed("the group has no team, so only the app's back end can add to it".into()));
     }
-    members.retain(|member| may_add(context, append, member.user));
+    let has_left = |user| context.details.departure(context.id, user).is_some_and(|it| it.is_voluntary);
+    members.retain(|it| {
+        may_add(context, append, it.user) && !(append.authority == Authority::Member && has_left(it.user))
+    });
     if members.is_empty() {
-        return Err(Refusal::NotAllowed("these users do not allow you to add them to groups".into()));
+        return Err(Refusal::NotAllowed("these users do not allow you to add them; send them an invitation".into()));
     }
     grow(context, members)
 }
@@ -235,6 +238,8 @@ fn part(
     for (user, member) in gone {
         context.conversation.set_member(*user, None);
         write(context, *user, member.role, member.joined_seq, Some(left_seq));
+        let departure = Departure { seq: left_seq, is_voluntary: *user == append.sender };
+        context.details.of(context.id).departures.insert(*user, departure);
     }
     context.conversation.member_count = context.conversation.member_count.saturating_sub(gone.len() as u64);
     let mut members: Vec<GroupMember> =

@@ -102,7 +102,7 @@ fn write_answer(
     }
     context.conversation.require_open()?;
     context.conversation.require_unblocked(call.user, call.authority)?;
-    context.allow_plain_text(call.user)?;
+    context.allow_plain_text(call.user, call.authority)?;
     if let Some(turn) = write.turn.filter(|_| write.claim && !answers.has(call, write)) {
         if answers.is_busy(call, write) {
             return Ok(Decision::Known(CallReply::Writer(WriterState::Busy)));
@@ -139,7 +139,7 @@ fn append(
         return Ok(Decision::Known(CallReply::Live));
     }
     allow_writing(conversation, call.user, call.authority)?;
-    context.allow_plain_text(call.user)?;
+    context.allow_plain_text(call.user, call.authority)?;
     if part.if_last_message_no.is_some_and(|expected| expected != conversation.message_no) {
         return Err(Refusal::ConditionFailed { message_no: conversation.message_no });
     }

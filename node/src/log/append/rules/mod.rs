@@ -91,11 +91,7 @@ fn admit(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusa
     }
     let relation = conversation.relation_of(append);
     let permitted = match (relation.rule(act), &append.action) {
-        (Rule::IfInvited, Action::Join { code })
-            if conversation.admits(append, code.as_deref(), context.moment.now_ms) =>
-        {
-            Ok(())
-        }
+        (Rule::IfInvited, Action::Join { code }) if context.admits(append, code.as_deref()) => Ok(()),
         (Rule::IfAudienceMay(right), _) => {
             rooms::require_in_audience(context, append)?;
             teams::allow_audience(context, right)?;

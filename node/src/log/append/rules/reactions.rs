@@ -85,9 +85,10 @@ pub fn decide(
 ) -> Result<NewEvent, Refusal> {
     allow_moderator(context, append, id)?;
     let moderates = context.conversation.allows(append, Act::Moderate);
-    let is_allowed = append.authority == Authority::App
-        || context.conversation.settings.get().is_none_or(|it| it.reactions.include(emoji, &it.reaction_list));
-    let rule = context.conversation.settings.get().map(|it| it.reactions);
+    let settings = context.conversation.settings.get();
+    let rule = settings.map(|it| it.reactions).unwrap_or_default();
+    let is_allowed =
+        append.authority == Authority::App || rule.include(emoji, settings.map_or(&[], |it| &it.reaction_list));
     let message = target(context, append, id)?;
     let reaction = Reaction { user: append.sender, emoji: message.spelling(append.sender, emoji), change };
     let meaning = Meaning::of(message, emoji, append.is_imported());
@@ -97,7 +98,7 @@ pub fn decide(
         checked => checked.map(|()| false)?,
     };
     if meaning == Meaning::Plain && change == ReactionChange::Add && !is_allowed {
-        let expected = if rule == Some(AllowedReactions::Emoji) { "one emoji" } else { "those in its `reaction_list`" };
+        let expected = if rule == AllowedReactions::Emoji { "one emoji" } else { "those in its `reaction_list`" };
         return Err(Refusal::NotAllowed(format!("this conversation allows as a reaction only {expected}")));
     }
     if !is_shadowed {

@@ -10,7 +10,10 @@ use tertulia_wire::{
     cluster::{Action, Append, Authority, Refusal},
 };
 
-use super::conversation::{Conversation, Kind};
+use super::{
+    context::CommandContext,
+    conversation::{Conversation, Kind},
+};
 
 /// The sender id of the app's own messages.
 pub const APP: UserId = UserId::from_u128(0);
@@ -91,7 +94,7 @@ pub enum Rule {
     IfAmong(Who),
     /// For those in the room's audience who are not banned. Others get no hint that the room exists.
     IfAudienceMay(AudienceRight),
-    /// Hidden, unless the group [admits](Conversation::admits) the user.
+    /// Hidden, unless the group [admits](CommandContext::admits) the user.
     IfInvited,
     /// Unless the conversation has `keeps_record`.
     IfUnkept,
@@ -276,17 +279,22 @@ impl Conversation {
         let wanted = Invitation::id_of(id, code?);
         self.settings.get()?.invitations.iter().find(|invitation| invitation.id == wanted)
     }
+}
 
-    /// Whether a non-member may join. An invitation is valid only while its creator may add members, so a removed user
-    /// cannot return with their own invitation.
-    pub fn admits(&self, append: &Append, code: Option<&str>, now_ms: i64) -> bool {
-        let may_add = |user| self.permit(self.relation_by_id(user), Act::Add).is_ok();
+impl CommandContext<'_, '_> {
+    /// Whether a non-member may join. An invitation is valid only while its creator may add members, and not for somebody
+    /// who was removed after it was made.
+    pub fn admits(&self, append: &Append, code: Option<&str>) -> bool {
+        let group = &*self.conversation;
+        let may_add = |user| group.permit(group.relation_by_id(user), Act::Add).is_ok();
+        let departure = self.details.departure(self.id, append.sender);
+        let removed_seq = departure.filter(|it| !it.is_voluntary).map(|it| it.seq);
         let code = code.filter(|_| append.facts.get().is_none_or(|facts| !facts.inviter_is_barred));
-        let is_invited = self
-            .invitation(append.conversation, code)
-            .is_some_and(|it| it.expires_at_ms > now_ms && may_add(it.created_by));
+        let is_invited = group.invitation(self.id, code).is_some_and(|it| {
+            it.expires_at_ms > self.moment.now_ms && may_add(it.created_by) && removed_seq < Some(it.seq)
+        });
         // Nobody may join an empty group, because it would have no owner. A group that the app owns is exempt.
-        (self.member_count > 0 || self.is_app_owned())
-            && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
+        (group.member_count > 0 || group.is_app_owned())
+            && (is_invited || group.settings.get().is_some_and(|settings| settings.open))
     }
 }

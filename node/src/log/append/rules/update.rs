@@ -48,6 +48,7 @@ pub fn decide(
     });
     let mut settings = before.clone();
     let mut changed = new_settings.apply(&mut settings);
+    note_picture(append, &new_settings, &mut settings, &mut changed);
     if opens {
         changed.insert(0, OPENED);
     }
@@ -151,19 +152,15 @@ fn allow_in_group(conversation: &Conversation, append: &Append, change: &Convers
 pub fn begin(context: &mut CommandContext<'_, '_>, append: &Append, member_count: u64) -> Result<GroupBody, Refusal> {
     let change = append.first_settings().cloned().unwrap_or_default();
     allow_settings(context.conversation, append, &SettingsChange { encrypted: None, ..change.clone() })?;
-    if change.encrypted == Some(true)
-        && append.authority == Authority::Member
-        && !context.config.users_require_encryption
-    {
-        return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
-    }
     let mut change = encryption::checked(context, append, &change, member_count)?;
     teams::decide_first(context, append, &mut change);
     change.app_owned = group::is_for_app(append).then_some(true);
     change.history = change.history.or(append.facts.get().map(|facts| facts.default_history));
     let change = checked(context, append, change)?;
     let mut settings = context.conversation.settings.value();
-    let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));
+    let mut changed = change.apply(&mut settings);
+    note_picture(append, &change, &mut settings, &mut changed);
+    let changed = Vec::from_iter(changed.into_iter().map(str::to_owned));
     if !changed.is_empty() {
         settings.seq = context.conversation.last_seq.next();
         settings.had_read_timers = settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
@@ -174,6 +171,22 @@ pub fn begin(context: &mut CommandContext<'_, '_>, append: &Append, member_count
         }
     }
     Ok(GroupBody { settings: context.conversation.settings.clone(), changed, ..GroupBody::default() })
+}
+
+/// Records whether a picture is the back end's. Setting a hidden one again shows it, and so counts as a change.
+fn note_picture(
+    append: &Append,
+    change: &SettingsChange,
+    settings: &mut ConversationSettings,
+    changed: &mut Vec<&str>,
+) {
+    let Some(url) = &change.picture_url else { return };
+    let (is_from_app, is_new) =
+        (append.authority == Authority::App && !url.is_empty(), changed.contains(&"picture_url"));
+    if is_new || is_from_app && !settings.picture_from_app {
+        settings.picture_from_app = is_from_app;
+        changed.extend((!is_new).then_some("picture_url"));
+    }
 }
 
 fn change_pins(
@@ -203,6 +216,7 @@ fn change_invitations(
         id: Invitation::id_of(context.id, &invite.code),
         created_by: if append.authority == Authority::App { APP } else { append.sender },
         expires_at_ms: invite.expires_at_ms,
+        seq: context.conversation.last_seq.next(),
     });
     let ends = |it: &mut Invitation| {
         change.withdraw.as_ref() == Some(&it.id) || new.as_ref().is_some_and(|new| new.id == it.id)

@@ -49,7 +49,7 @@ fn takes(lane: &mut Lane, name: &str) -> [bool; 2] {
 #[test]
 fn the_clusters_encryption_policy_applies_until_the_back_end_overrides_it_for_a_conversation() {
     for (cluster, taken) in [
-        (EncryptionPolicy::Unset, [true, true]),
+        (EncryptionPolicy::Unset, [true, false]),
         (EncryptionPolicy::Never, [true, false]),
         (EncryptionPolicy::Allowed, [true, false]),
         (EncryptionPolicy::Required, [false, true]),
@@ -73,7 +73,9 @@ fn enabling_encryption_needs_permission_and_only_the_back_end_disables_it() {
     let lane = &mut group(EncryptionPolicy::Allowed);
     assert!(!sets(lane, BEA, json!({ "encryption_on": true })));
     assert!(sets(lane, ANA, json!({ "encryption_on": true })));
-    assert_eq!(takes(lane, "on"), [true, true]);
+    assert_eq!(takes(lane, "on"), [false, true]);
+    let relayed = append(GROUP, BEA, "relayed", Action::Message { body: plain() });
+    assert!(is_taken(lane, Append { authority: Authority::App, ..relayed }), "a member does not stop the back end");
     assert!(!sets(lane, ANA, json!({ "encryption_on": false })));
     assert!(sets(lane, APP, json!({ "encryption_on": false, "locked": true })));
     assert_eq!(takes(lane, "off"), [true, false]);
@@ -99,7 +101,7 @@ fn a_newcomers_receipt_covers_the_shared_history_only_if_it_is_not_encrypted() {
         (json!({ "history": "all", "encryption_on": true }), sealed(), &[EVE]),
         (json!({ "history": "all", "encrypted": true }), sealed(), &[EVE]),
     ] {
-        let mut lane = group(EncryptionPolicy::Unset);
+        let mut lane = group(EncryptionPolicy::Allowed);
         assert!(sets(&mut lane, APP, settings.clone()));
         lane.made(append(GROUP, ANA, "m", Action::Message { body }));
         lane.made(append(GROUP, ANA, "a", Action::Add { users: vec![EVE] }));

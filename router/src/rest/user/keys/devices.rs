@@ -238,7 +238,8 @@ pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) ->
 
 /// Find users' devices
 ///
-/// Returns all devices with keys of the given users. A user without any is not an error.
+/// Returns all devices with keys of the given users. A user without any is not an error. A stranger's devices have no
+/// names, and asking for them counts against `limits.people_per_day`.
 #[utoipa::path(post, path = "/v1/keys/query", tag = "Keys", request_body = KeysQuery,
     responses((status = 200, description = "The devices", body = KeyDevices)))]
 pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Json<KeyDevices>, Problem> {
@@ -263,7 +264,7 @@ pub async fn query_device_ids(user: AsUser, Body(body): Body<DeviceIdsQuery>) ->
     Ok(Json(DeviceIds { users: users.collect() }))
 }
 
-/// The devices of those of at most `max` users who are not strangers to the caller, sorted by user.
+/// The devices of those of at most `max` users whom the caller may reach, sorted by user.
 async fn visible_devices(user: &AsUser, users: Vec<UserId>, max: usize) -> Result<Vec<KeyDevice>, Problem> {
     let mut users: Vec<UserId> = BTreeSet::from_iter(users).into_iter().collect();
     if !(1..=max).contains(&users.len()) {
@@ -272,9 +273,16 @@ async fn visible_devices(user: &AsUser, users: Vec<UserId>, max: usize) -> Resul
     }
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    let strangers = ask.strangers(user.id(), &users, Approach::LookUp).await?;
-    users.retain(|user| !strangers.contains(user));
+    let keeps_users_apart = ask.screen.is_some_and(|it| it.moderation.conversations().keeps_users_apart());
+    let approach = if keeps_users_apart { Approach::LookUp } else { Approach::Know };
+    let strangers = ask.strangers(user.id(), &users, approach).await?;
+    if keeps_users_apart {
+        users.retain(|user| !strangers.contains(user));
+    } else {
+        ask.limits.admit_people(user.id(), None, &strangers).await.map_err(|limited| ask.refused_by(limited))?;
+    }
     let mut devices = Vec::from_iter(ask.key_devices(&users).await?.into_iter().map(KeyDevice::from));
+    devices.iter_mut().filter(|it| strangers.contains(&it.user_id)).for_each(|it| it.name = None);
     devices.sort_unstable_by_key(|it| (it.user_id, it.device_id));
     Ok(devices)
 }

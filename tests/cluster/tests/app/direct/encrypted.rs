@@ -100,13 +100,11 @@ async fn required_encryption_rejects_user_plaintext_even_after_merge_deletion_an
 }
 
 #[tokio::test]
-async fn an_encrypted_group_has_a_member_limit_and_users_can_be_barred_from_creating_one() {
+async fn an_encrypted_group_has_a_member_limit() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).long_timeouts();
-    let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("conversations.users_require_encryption", false);
+    let builder = builder.set("auth.api_keys.test", API_KEY_HASH);
     let cluster = &builder.start().await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
-    assert_eq!(ana.ask("POST", "/conversations", group("mine", 1, true)).await.0, 403);
-    assert_eq!(cluster.connect(1, "id:ana").await.welcome().users_require_encryption, Some(false));
 
     let create = async |body| app.ask("POST", "/conversations?as_user=ana", body).await.1;
     assert_eq!(create(group("above", ENCRYPTED_MEMBERS_MAX, true)).await["code"], "limit_reached");
@@ -135,14 +133,14 @@ async fn a_deleted_conversation_stays_encrypted_through_a_merge() {
 }
 
 #[tokio::test]
-async fn a_cluster_can_forbid_encryption_and_only_a_key_with_the_scope_makes_an_exception() {
-    let mut builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).long_timeouts();
+async fn encryption_is_forbidden_by_default_and_only_a_key_with_the_scope_makes_an_exception() {
+    let mut builder = Cluster::builder().with_default_privacy().nodes(1).routers(1).stores(1).slots(2).long_timeouts();
     for (key, scopes) in [("old", "conversations:write"), ("new", "conversations:write,encryption:write")] {
         let hash = Sha256Hash::new(Sha256::digest(key).into()).to_string();
         builder =
             builder.set(&format!("auth.api_keys.{key}.hash"), hash).set(&format!("auth.api_keys.{key}.scopes"), scopes);
     }
-    let cluster = &builder.set("conversations.encryption", "never").start().await;
+    let cluster = &builder.start().await;
     let [old, new] = ["old", "new"].map(|key| Caller { token: key.to_owned(), ..Caller::app(cluster) });
     let ana = Caller::user(cluster, "ana").await;
     assert_eq!(cluster.connect(1, "id:ana").await.welcome().encryption, Some(EncryptionPolicy::Never));
@@ -164,6 +162,8 @@ async fn a_cluster_can_forbid_encryption_and_only_a_key_with_the_scope_makes_an_
     assert_eq!(ana.ask("POST", &messages, sealed("1")).await.0, 403);
     let line = ana.ok("PATCH", &settings, change("on", json!({ "encryption_on": true }))).await;
     assert_eq!(line["message"]["changed"], json!(["encryption_on"]));
+    assert_eq!(ana.write(&chat, CANARY).await, "forbidden");
+    assert_eq!(ana.ask("PATCH", &format!("{chat}/kept"), json!({ "change": { "draft": CANARY } })).await.0, 403);
     ana.ok("POST", &messages, sealed("1")).await;
     cluster.assert_no_errors();
 }

@@ -23,41 +23,63 @@ fn merge(cluster: &Cluster, from: &str, into: &str) {
 }
 
 #[tokio::test]
-async fn the_app_can_lock_profile_fields_and_restrict_picture_hosts() {
-    const TRACKER: &str = "https://tracker.test/a.png";
+async fn users_pictures_are_shown_only_on_listed_hosts_and_the_back_ends_always() {
+    const OF_USER: &str = "https://example.org/a.png";
+    const OF_APP: &str = "https://app.test/a.png";
     let cluster = &start(true).await;
     let (app, ana, bea) =
         (Caller::app(cluster), Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
-    ana.ok("PATCH", "/profile", json!({ "avatar_url": TRACKER })).await;
-    let group = app.group("g", &["ana", "bea"], json!({ "picture_url": TRACKER, "app_owned": false })).await;
+    let group = app.group("g", &["ana", "bea"], json!({ "app_owned": false })).await;
+    let settings = format!("{group}/settings");
+    let set = async |caller: &Caller<'_>, change| {
+        caller.code("PATCH", &settings, json!({ "change": { "settings": change } })).await
+    };
     let reads =
         ["/users/ana", &group, &format!("{group}/messages"), "/conversations?previews=true", "/sync?previews=true"];
-    let shows = async |path| bea.ask("GET", path, Value::Null).await.1.to_string().contains(TRACKER);
+    let shows = async |path, url| bea.get(path).await.to_string().contains(url);
+    ana.ok("PATCH", "/profile", json!({ "avatar_url": OF_USER })).await;
+    assert_eq!(set(&ana, json!({ "picture_url": OF_USER })).await, "ok");
     for path in reads {
-        eventually(path, async || shows(path).await.then_some(())).await;
+        eventually(path, async || shows(path, OF_USER).await.then_some(())).await;
     }
 
-    restart_router(cluster, &[("profiles.users_edit", "avatar_url"), ("profiles.picture_hosts", "cdn.test")]).await;
+    restart_router(cluster, &[("profiles.picture_hosts", "")]).await;
     for path in reads {
-        assert!(bea.status(path).await == 200 && !shows(path).await, "{path}");
+        assert!(!shows(path, OF_USER).await, "{path}");
     }
     let mut socket = cluster.connect(1, "id:ana").await;
-    assert_eq!(socket.welcome().locked_profile_fields, ["name", "custom"]);
+    assert_eq!(socket.welcome().locked_profile_fields, ["name", "avatar_url"]);
     assert_eq!(socket.welcome().user.avatar_url, None);
-    let set = async |settings| {
-        ana.code("PATCH", &format!("{group}/settings"), json!({ "change": { "settings": settings } })).await
-    };
-    assert_eq!(set(json!({ "picture_url": "https://tracker.test/b.png" })).await, "forbidden");
-    assert_eq!(set(json!({ "description": "new" })).await, "ok");
-    assert_matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(TRACKER));
-    for change in [json!({ "name": "Support" }), json!({ "custom": { "a": 1 } }), json!({ "avatar_url": TRACKER })] {
-        assert_matches!(socket.call(command("profile:set", &change)).await, Reply::Error(_));
-        assert_eq!(ana.ask("PATCH", "/profile", change).await.0, 403);
+    assert_eq!(set(&ana, json!({ "description": "new" })).await, "ok");
+    assert_matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(OF_USER));
+    assert_eq!(set(&ana, json!({ "picture_url": OF_APP })).await, "forbidden");
+    assert_eq!(ana.ask("PATCH", "/profile", json!({ "avatar_url": OF_APP })).await.0, 403);
+
+    app.ok("PATCH", "/users/ana", json!({ "avatar_url": OF_APP })).await;
+    assert_eq!(set(&app, json!({ "picture_url": OF_APP })).await, "ok");
+    for path in reads {
+        eventually(path, async || shows(path, OF_APP).await.then_some(())).await;
     }
-    ana.ok("PATCH", "/profile", json!({ "avatar_url": "https://cdn.test/a.png", "shares_presence": false })).await;
-    app.ok("PATCH", "/users/ana", json!({ "name": "Ana", "app_data": { "verified": true } })).await;
-    let seen = json!({ "user_id": "ana", "name": "Ana", "avatar_url": "https://cdn.test/a.png", "app_data": { "verified": true } });
-    assert_eq!(bea.get("/users/ana").await, seen);
+}
+
+#[tokio::test]
+async fn a_user_changes_only_a_name_that_the_app_has_not_given_unless_the_operator_decides_otherwise() {
+    let cluster = &start(true).await;
+    let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
+    let rename = async |user: &Caller<'_>, name| user.ask("PATCH", "/profile", json!({ "name": name })).await.0;
+    assert_eq!(rename(&ana, "Support").await, 403);
+    let mut socket = cluster.connect(1, "id:ana").await;
+    assert_matches!(socket.call(command("profile:set", &json!({ "name": "Support" }))).await, Reply::Error(_));
+
+    let bea = Caller { cluster, token: cluster.token_without_name("bea"), root: "/v1" };
+    assert_eq!([rename(&bea, "Bea").await, rename(&bea, "Beatriz").await], [200, 200]);
+    app.ok("PATCH", "/users/bea", json!({ "name": "Bea Silva" })).await;
+    assert_eq!(rename(&bea, "Support").await, 403);
+
+    restart_router(cluster, &[("profiles.users_edit", "name")]).await;
+    assert_eq!(rename(&ana, "Ana María").await, 200);
+    assert_eq!(ana.ask("PATCH", "/profile", json!({ "custom": { "a": 1 } })).await.0, 403);
+    assert_eq!(cluster.connect(1, "id:ana").await.welcome().locked_profile_fields, ["avatar_url", "custom"]);
 }
 
 #[tokio::test]

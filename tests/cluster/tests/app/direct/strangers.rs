@@ -88,18 +88,3 @@ async fn only_a_shared_conversation_lets_a_user_reach_or_look_up_another() {
     assert_eq!(each(&app.get("/users?user_ids=ana").await["users"], "user_id"), ["ana"]);
     cluster.assert_no_errors();
 }
-
-#[tokio::test]
-async fn doctor_recommends_the_safe_privacy_settings_until_they_are_set() {
-    let cluster = start(false).await;
-    let safe = [("profiles.users_edit", ""), ("profiles.picture_hosts", "example.org")];
-    let advised = async || {
-        let printed = String::from_utf8(cluster.ctl_async(&["doctor"]).await.stdout).unwrap();
-        // The open sign-in shows that the router has answered.
-        printed.contains("auth.dev_signing_key_file").then(|| safe.map(|(key, _)| printed.contains(key)))
-    };
-    becomes("the advice", Some([true; 2]), advised).await;
-    cluster.terminate(Member::Router(1)).await;
-    cluster.start_with(Member::Router(1), &safe);
-    becomes("the advice", Some([false; 2]), advised).await;
-}

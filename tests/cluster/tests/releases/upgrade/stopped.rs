@@ -157,3 +157,54 @@ async fn a_store_in_the_old_layout_is_converted_only_by_a_stopped_cluster() {
     assert_eq!(cluster.connect(1, "ana").await.history(conversation).await, history);
     verify(cluster.binary("tertuliactl"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_with_pictures_or_encryption_is_upgraded_only_once_their_keys_are_set() {
+    let builder = Cluster::builder().with_default_privacy().routers(1).slots(8).long_timeouts();
+    let cluster = builder.stores(1).release(&PREVIOUS).start_servers().await;
+    start_all(&cluster, &[]).await;
+    let check = |settings: &[&str]| {
+        let sets = settings.iter().flat_map(|it| ["--set", it]);
+        let output = cluster.binary("tertulia-server").args(["--id", "1", "--check"]).args(sets).output().unwrap();
+        (output.status.success(), String::from_utf8(output.stderr).unwrap())
+    };
+    assert!(check(&[]).0, "{}", check(&[]).1);
+
+    let (eva, gil) = (cluster.login("eva").await, cluster.login("gil").await.user);
+    let send = async |method, path: &str, body: serde_json::Value| {
+        ask(&cluster, &eva.token, method, path, Some(&body.to_string())).await
+    };
+    send("PATCH", "/v1/profile", json!({ "avatar_url": "https://faces.test/eva.png" })).await;
+    let settings = json!({ "picture_url": "https://logos.test/club.png" });
+    send(
+        "POST",
+        "/v1/conversations",
+        json!({ "temp_id": "g", "name": "club", "user_ids": [gil], "settings": settings }),
+    )
+    .await;
+    let sealed =
+        json!({ "temp_id": "1", "ciphertext": "AAAA", "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "a" });
+    send("POST", &format!("/v1/users/{gil}/messages"), sealed).await;
+    let (passes, printed) = check(&[]);
+    for expected in ["faces.test, logos.test", "profiles.picture_hosts", "conversations.encryption"] {
+        assert!(!passes && printed.contains(expected), "{printed}");
+    }
+    assert!(!check(&["profiles.picture_hosts="]).0);
+    assert!(check(&["profiles.picture_hosts=", "conversations.encryption=allowed"]).0);
+
+    // A node exits as soon as it is given slots.
+    let (node, store) = (NODES[0], cluster.sql(1).await);
+    let schema = async || store.query_one(SCHEMA, &[]).await.expect("the store answers").get::<_, String>(0);
+    let before = schema().await;
+    cluster.terminate(node).await;
+    cluster.upgrade(node);
+    cluster.start(node);
+    eventually("the new node to exit", async || (!cluster.is_running(node)).then_some(())).await;
+    assert!(cluster.log(node).contains("faces.test"), "{}", cluster.log(node));
+    assert_eq!(schema().await, before);
+    cluster.connect(1, "eva").await.send(gil, "2", "meanwhile").await;
+
+    cluster.start_with(node, &[("profiles.picture_hosts", "faces.test"), ("conversations.encryption", "allowed")]);
+    eventually("the migration", async || (schema().await != before).then_some(())).await;
+    assert!(check(&[]).0, "an upgraded store needs no decision");
+}

@@ -1,0 +1,1 @@
+-- A store that has this migration was checked for data that the new defaults would hide or lock: see `store::ownership::unset_keys`.
