@@ -118,14 +118,13 @@ pub(super) fn of_relayed(user: UserId, command: &FramedCommand, origin: Option<&
         RateClass::Search => Action::Search,
         RateClass::Read => Action::Read,
         RateClass::Account => Action::Account,
-        // Per user: signing in again must not allow more.
-        RateClass::Report => return Some(Rate::PerUser(user, Action::Report)),
+        RateClass::Report => Action::Report,
     };
-    // Per user, like all other reads.
-    let is_search = matches!(*command.0, Relayed::SearchMessages(_) | Relayed::SearchPeople(_));
-    match origin.filter(|_| !is_search) {
+    let is_about_sign_ins = matches!(*command.0, Relayed::ListSessions(_) | Relayed::SignOut(_));
+    match origin.filter(|_| is_about_sign_ins) {
         // Per sign-in, so that a stolen token cannot use up the sign-outs of its user. The app is not limited.
         Some(origin) => Some(Rate::PerSignIn(origin.sign_in?.id, action)),
+        // Signing in again must not allow more.
         None => Some(Rate::PerUser(user, action)),
     }
 }
