@@ -3,6 +3,7 @@
 pub mod access;
 pub mod audit;
 pub mod combinations;
+pub mod misuse;
 pub mod moderation;
 pub mod personal;
 pub mod reports;
