@@ -39,7 +39,7 @@ pub use description::ChangeDescription;
 pub use dev_user::{DevName, InvalidDevName};
 pub use device::device_id;
 pub use direct::DirectPair;
-pub use external_id::{Blinding, EXTERNAL_ID_BYTES, InvalidExternalId, with_missing_texts};
+pub use external_id::{Blinding, EXTERNAL_ID_BYTES, InvalidExternalId, NamedTexts, with_missing_texts};
 pub use generations::Generations;
 pub use group::{derived_group_id, is_reserved_group_id, own_group_id, reserved_group_id};
 pub use ids::{

@@ -22,7 +22,7 @@ impl Routes {
         deadline: Instant,
         trace: Option<Trace>,
     ) -> Result<(), Unanswered> {
-        let Some(text) = peer.known_text() else { return Ok(()) };
+        let Some(text) = peer.shown_text() else { return Ok(()) };
         self.wait_for_map(deadline).await;
         let map = self.map().ok_or(Unanswered::Hold(HoldReason::NoMap))?;
         self.store_texts(&[peer], deadline, trace).await?;
@@ -43,7 +43,7 @@ impl Routes {
         users: &mut [UserId],
         trace: Option<Trace>,
     ) -> Result<(), Unanswered> {
-        let lacks_text = |user: &UserId| user.is_mapped() && user.known_text().is_none();
+        let lacks_text = |user: &UserId| user.is_mapped() && !user.has_confirmed_text();
         let unknown: Vec<UserId> = users.iter().copied().filter(lacks_text).collect();
         if unknown.is_empty() {
             return Ok(());

@@ -19,18 +19,20 @@ impl Routes {
         ask_each(self.connected_nodes(), request, ANSWER_TIMEOUT).await
     }
 
-    /// Keeps evicting erased users' external ids from the cache. Each erasure evicts only once, because the app may
-    /// enable the user again.
+    /// Keeps evicting erased users' external ids from the cache. Each erasure evicts twice: a fetch that was under way
+    /// can undo the first time, and later the app may enable the user again.
     pub async fn forget_erased(&self) {
         let mut known: Vec<ListedErasure> = Vec::new();
+        let mut recent: Vec<UserId> = Vec::new();
         loop {
             sleep(ASK_EVERY).await;
             let erased = self.ask_all_nodes(call::personal::Erased).await.concat();
-            for erasure in erased.iter().filter(|it| !known.contains(it)) {
-                erasure.user.forget_text();
-                self.stored_texts().forget(erasure.user);
+            let new: Vec<UserId> = erased.iter().filter(|it| !known.contains(it)).map(|it| it.user).collect();
+            for &user in new.iter().chain(&recent) {
+                user.forget_text();
+                self.stored_texts().forget(user);
             }
-            known = erased;
+            (known, recent) = (erased, new);
         }
     }
 }

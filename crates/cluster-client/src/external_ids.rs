@@ -67,7 +67,7 @@ impl Routes {
         }
         drop(written);
         self.fetch_texts(&missing, trace).await?;
-        Ok(write())
+        Ok(with_missing_texts(write).0)
     }
 
     /// Fetches these users' external ids into the process's cache. An id that is not stored is skipped. If one owner
@@ -78,6 +78,7 @@ impl Routes {
             let texts = self.ask_once(Key::Slot(slot), call::UserTexts { slot, users }, deadline, trace).await?;
             // Parsing an external id also adds it to the process's cache.
             let found: Vec<UserId> = texts.iter().filter_map(|text| UserId::of_text(text).ok()).collect();
+            found.iter().for_each(|user| user.confirm_text());
             self.stored_texts().note(&found);
             Ok(())
         };

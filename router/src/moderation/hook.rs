@@ -15,7 +15,7 @@ use tertulia_runtime::{
     config::{HookConfig, Unanswered, Unusable},
     telemetry::{Recurring, Trouble},
 };
-use tertulia_shard_map::{ConversationId, EventId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, NamedTexts, UserId, with_missing_texts};
 use tertulia_wire::{
     MessageBody, Trace,
     client::{SendMessage, check_told_reason},
@@ -163,7 +163,10 @@ impl Hook {
         trace: Option<Trace>,
     ) -> Result<HookVerdict, &'static str> {
         let request = Request { kind, timestamp: unix_ms(), data };
-        let body = routes.with_texts(|| serde_json::to_vec(&request), trace).await;
+        let encode = || serde_json::to_vec(&request);
+        // The hook is asked before the ids that the sender has named are stored.
+        let named = NamedTexts::of(with_missing_texts(encode).1);
+        let body = routes.with_texts(|| named.clone().scope(encode), trace).await;
         let body = body.ok().and_then(Result::ok).ok_or("failed")?;
         let (id, seconds) = (format!("check_{key}"), request.timestamp / 1000);
         let signed = hmac::sign(&self.key, &[format!("{id}.{seconds}.").as_bytes(), &body].concat());

@@ -1,6 +1,6 @@
 //! JSON responses, with user ids as the app wrote them.
 
-use std::sync::Arc;
+use std::{future::poll_fn, pin::pin, sync::Arc};
 
 use axum::{
     body::Body,
@@ -11,7 +11,7 @@ use axum::{
 };
 use serde::Serialize;
 use tertulia_cluster_client::Routes;
-use tertulia_shard_map::{UserId, with_missing_texts};
+use tertulia_shard_map::{NamedTexts, UserId, with_missing_texts};
 use tertulia_wire::Trace;
 
 use super::Problem;
@@ -38,15 +38,17 @@ impl<T: Serialize + Send + Sync + 'static> IntoResponse for Json<T> {
     }
 }
 
-/// Middleware that fetches the texts that a response lacks, and encodes it again.
+/// Middleware that fetches the texts that a response lacks, and encodes it again. The response repeats the texts that
+/// its request has named.
 pub async fn fetch_texts(State(routes): State<Arc<Routes>>, request: Request, next: Next) -> Response {
     let trace = request.extensions().get::<Trace>().copied();
-    let mut response = next.run(request).await;
+    let (mut named, mut handling) = (NamedTexts::default(), pin!(next.run(request)));
+    let mut response = poll_fn(|cx| named.scope(|| handling.as_mut().poll(cx))).await;
     let Some(Unfinished { missing, encode }) = response.extensions_mut().remove() else { return response };
     match routes.fetch_texts(&missing, trace).await {
         Ok(()) => {
             response.headers_mut().remove(header::CONTENT_LENGTH);
-            response.map(|_| Body::from(encode()))
+            response.map(|_| Body::from(named.scope(&*encode)))
         }
         Err(unanswered) => Problem::from(unanswered).into_response(),
     }

@@ -28,7 +28,7 @@ use std::{
 
 use tertulia_cluster_client::{Routes, StoredExternalIds};
 use tertulia_runtime::{clock::unix_ms, config::PushConfig, telemetry::traces::Traces};
-use tertulia_shard_map::{Level, SessionId, SlotCount, UserId};
+use tertulia_shard_map::{Level, NamedTexts, SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
     client::{ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Push, Reply, SetReceipts},
@@ -146,6 +146,8 @@ pub enum Effect {
         id: Option<CommandId>,
         reply: Reply,
     },
+    /// Precedes a reply whose command has named user ids that may not be stored. The reply repeats their texts.
+    Repeat(NamedTexts),
     Push(Push),
     /// The user is authenticated, so the session can receive pushes from now on.
     SignIn(UserId),
@@ -236,6 +238,7 @@ struct Waiting {
     command: Command,
     trace: Option<Trace>,
     no_reply: bool,
+    named: NamedTexts,
     held: HeldPermit,
 }
 
@@ -247,6 +250,7 @@ struct PendingQuery {
     asked: ReplyContext,
     received: Instant,
     trace: Option<Trace>,
+    named: NamedTexts,
     /// The query's job, until it is started.
     waiting: Option<Box<Job>>,
 }
@@ -277,6 +281,8 @@ pub struct Core {
     trace: Option<Trace>,
     /// Whether the current command has `no_reply`.
     no_reply: bool,
+    /// The texts that the current command has named.
+    named: NamedTexts,
     last_received: Instant,
     next_ping: Instant,
     /// Set while the router drains: when to close this session.
@@ -312,6 +318,7 @@ impl Core {
             next_ticket: 0,
             trace: None,
             no_reply: false,
+            named: NamedTexts::default(),
             last_received: now.instant,
             next_ping,
             leave: None,

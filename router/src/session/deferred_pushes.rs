@@ -40,7 +40,7 @@ impl DeferredPushes {
         let mut pushes = Vec::new();
         while self.waiting.recv_many(&mut pushes, AT_ONCE).await > 0 {
             let missing = pushes.iter().flat_map(|push| &push.missing).copied();
-            let mut missing: Vec<UserId> = missing.filter(|user| user.known_text().is_none()).collect();
+            let mut missing: Vec<UserId> = missing.filter(|user| !user.has_confirmed_text()).collect();
             missing.sort_unstable();
             missing.dedup();
             let all_answered = routes.fetch_texts(&missing, None).await.is_ok();
@@ -54,7 +54,7 @@ impl DeferredPushes {
                 }
                 // If the owners answered and a user id's text is still missing, waiting will not help: send the id's
                 // stand-in.
-                if all_answered || push.missing.iter().all(|user| user.known_text().is_some()) {
+                if all_answered || push.missing.iter().all(|user| user.has_confirmed_text()) {
                     inbox.resume(push);
                 } else {
                     inbox.give_up(push);

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use bytes::Bytes;
-use tertulia_shard_map::{UserId, with_missing_texts};
+use tertulia_shard_map::{NamedTexts, UserId, with_missing_texts};
 use tertulia_wire::client::{CommandId, Format, Push, Reply, ResyncReason, encode_push, encode_reply};
 
 /// An envelope up to this size is copied out of the thread's buffer. A larger one takes ownership of the buffer.
@@ -20,7 +20,7 @@ pub(crate) fn encoded_reply(format: Format, id: Option<CommandId>, reply: &Reply
 
 /// Encodes a push. A user id whose text this router lacks is written as its stand-in.
 pub(crate) fn encoded_push(format: Format, push: &Push) -> Bytes {
-    envelope(|buffer| encode_push(format, push, buffer))
+    NamedTexts::default().scope(|| envelope(|buffer| encode_push(format, push, buffer)))
 }
 
 /// Makes one allocation, of the envelope's size.

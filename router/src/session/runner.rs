@@ -11,6 +11,7 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream::FuturesUnordered};
+use tertulia_shard_map::NamedTexts;
 use tertulia_wire::{
     Trace,
     client::{CloseCode, CommandId, Push, Reply, Resync},
@@ -47,6 +48,8 @@ pub struct Runner<S: Start> {
     pub push_queue: Arc<PushQueue>,
     pub shared: Arc<Shared>,
     pub effects: Vec<Effect>,
+    /// The texts that the next reply repeats.
+    named: NamedTexts,
     start: S,
     /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
     work: FuturesUnordered<Pin<Box<S::Running>>>,
@@ -54,7 +57,15 @@ pub struct Runner<S: Start> {
 
 impl<S: Start> Runner<S> {
     pub fn new(core: Core, push_queue: Arc<PushQueue>, shared: Arc<Shared>, start: S) -> Self {
-        Self { core, push_queue, shared, effects: Vec::new(), start, work: FuturesUnordered::new() }
+        Self {
+            core,
+            push_queue,
+            shared,
+            effects: Vec::new(),
+            named: NamedTexts::default(),
+            start,
+            work: FuturesUnordered::new(),
+        }
     }
 
     /// Takes the pushes that fit into `room` bytes. Pass the result to [`Transport::take_signals`].
@@ -159,18 +170,21 @@ pub trait Transport<S: Start> {
     }
 
     fn perform(&mut self, effect: Effect) {
+        let mut named = std::mem::take(&mut self.runner().named);
         if matches!(&effect, Effect::Reply { id, reply } if self.intercepts(*id, reply)) {
             return;
         }
         let runner = self.runner();
         let format = runner.push_queue.format;
-        let encoded =
-            |id: Option<CommandId>, reply: &Reply| encoded_reply(format, id.filter(|_| Self::ECHOES_IDS), reply);
+        let mut encoded = |id: Option<CommandId>, reply: &Reply| {
+            named.scope(|| encoded_reply(format, id.filter(|_| Self::ECHOES_IDS), reply))
+        };
         match effect {
+            Effect::Repeat(texts) => runner.named = texts,
             Effect::Reply { id, reply } => match encoded(id, &reply) {
                 (envelope, missing) if missing.is_empty() => self.write(Write::Reply { id, envelope }),
                 (_, missing) => {
-                    let fetch = runner.core.fetch_texts(id, reply, missing, Now::read());
+                    let fetch = runner.core.fetch_texts(id, reply, missing, named, Now::read());
                     self.perform(fetch);
                 }
             },

@@ -11,7 +11,7 @@
 
 use std::time::Instant;
 
-use tertulia_shard_map::ConversationId;
+use tertulia_shard_map::{ConversationId, NamedTexts};
 use tertulia_wire::{Trace, client::CommandId};
 
 use super::held::HeldPermit;
@@ -41,6 +41,7 @@ pub struct Pending {
     pub state: State,
     /// Set if the client supplied a trace, or an attempt has started.
     pub trace: Option<Trace>,
+    pub named: NamedTexts,
     pub held: HeldPermit,
 }
 
@@ -243,6 +244,7 @@ mod tests {
                 attempts: 0,
                 state: State::InFlight,
                 trace: None,
+                named: NamedTexts::default(),
                 held: HeldBytes::new(1000).try_hold(1).unwrap(),
             })
         }

@@ -7,10 +7,15 @@
 //! not have is written in a *stand-in* form, `tertulia:` and the ULID of its bytes, which is read back as the same id.
 //! Code that writes for a client encodes inside [`with_missing_texts`], fetches what was missing and encodes again.
 //!
+//! A server shows a text only if a store has [confirmed](UserId::confirm_text) it, or in the reply to the request that has
+//! named it ([`NamedTexts`]). Otherwise naming an erased user would show their id to everybody. Outside those two scopes,
+//! as in clients, every known text is written.
+//!
 //! `Display` and `FromStr` are always the ULID of the bytes. Keys and logs therefore never hold an e-mail address.
 
 mod blinding;
 mod memo;
+mod named;
 #[cfg(test)]
 mod tests;
 
@@ -19,7 +24,7 @@ use std::{cell::RefCell, fmt, sync::Arc};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sha2::{Digest, Sha256};
 
-pub use self::blinding::Blinding;
+pub use self::{blinding::Blinding, named::NamedTexts};
 use crate::UserId;
 
 /// The longest user id, in bytes of UTF-8.
@@ -60,7 +65,9 @@ impl UserId {
             return Err(InvalidExternalId::Reserved);
         }
         let user = Self::of_hash(Sha256::new().chain_update(DOMAIN).chain_update(text));
-        memo::remember(user, text);
+        if let Some(unconfirmed) = memo::remember(user, text) {
+            named::note(user, unconfirmed);
+        }
         Ok(user)
     }
 
@@ -79,10 +86,11 @@ impl UserId {
         Self::of_hash(hash.chain_update(self.to_bytes()))
     }
 
-    /// Makes this process remember `text` for its [alias](Self::alias_for), and not for its user.
+    /// Makes this process remember a stored `text` for its [alias](Self::alias_for), and not for its user.
     pub fn remember_alias(text: &str, blocker: Self) -> Self {
         let alias = Self::of_hash(Sha256::new().chain_update(DOMAIN).chain_update(text)).alias_for(blocker);
         memo::remember(alias, text);
+        memo::confirm(alias);
         alias
     }
 
@@ -100,9 +108,34 @@ impl UserId {
         self.to_u128() >> 127 == 1
     }
 
-    /// The text of a mapped id, if this process remembers it.
+    /// The text of a mapped id, if this process remembers it. It may be that of an erased user.
     pub fn known_text(self) -> Option<Arc<str>> {
+        self.memo_entry().map(|entry| entry.text)
+    }
+
+    /// Whether this process remembers the id's text, and may show it to anybody.
+    pub fn has_confirmed_text(self) -> bool {
+        self.memo_entry().is_some_and(|entry| entry.is_confirmed)
+    }
+
+    /// The text of a mapped id, if it may be written in the current scope.
+    pub fn shown_text(self) -> Option<Arc<str>> {
+        let is_restricted = || named::is_in_scope() || MISSING.with_borrow(Option::is_some);
+        match self.memo_entry() {
+            Some(entry) if entry.is_confirmed || !is_restricted() => Some(entry.text),
+            _ => named::recall(self),
+        }
+    }
+
+    fn memo_entry(self) -> Option<memo::Entry> {
         if self.is_mapped() { memo::recall(self) } else { None }
+    }
+
+    /// Records that a store has the text that this process has just read for the id.
+    pub fn confirm_text(self) {
+        if self.is_mapped() {
+            memo::confirm(self);
+        }
     }
 
     /// Makes this process forget the text of a mapped id, until it reads the text again.
@@ -120,7 +153,7 @@ impl UserId {
         if !self.is_mapped() {
             return self.to_string();
         }
-        self.known_text().map_or_else(|| self.stand_in(), |text| text.as_ref().to_owned())
+        self.shown_text().map_or_else(|| self.stand_in(), |text| text.as_ref().to_owned())
     }
 
     fn stand_in(self) -> String {

@@ -43,6 +43,7 @@ fn an_invalid_external_id_is_rejected_with_a_specific_error() {
 #[test]
 fn a_user_id_with_unknown_external_text_is_reported_and_still_round_trips() {
     let (unknown, known) = (UserId::from_u128(u128::MAX - 7), UserId::of_text("known").unwrap());
+    known.confirm_text();
     let (json, missing) = with_missing_texts(|| serde_json::to_string(&[unknown, known, unknown]).unwrap());
     assert_eq!(missing, [unknown]);
     assert_eq!(serde_json::from_str::<[UserId; 3]>(&json).unwrap(), [unknown, known, unknown]);
@@ -53,4 +54,21 @@ fn an_external_id_cannot_be_chosen_to_collide_with_another_users_id() {
     let victim = UserId::of_text("victim@example.org").unwrap();
     assert_ne!(UserId::of_text(&victim.to_string()), Ok(victim));
     assert_eq!(UserId::of_text(&victim.stand_in()), Err(InvalidExternalId::Reserved));
+}
+
+#[test]
+fn an_unconfirmed_text_is_written_only_for_the_request_that_named_it() {
+    let (mut own, mut other) = (NamedTexts::default(), NamedTexts::default());
+    let user = own.scope(|| UserId::named("erased@example.org").unwrap());
+    other.scope(|| UserId::named(&user.pseudonym()).unwrap());
+    let write = || with_missing_texts(|| user.text());
+    assert_eq!(own.scope(write), ("erased@example.org".to_owned(), vec![]));
+    assert_eq!(write(), (user.pseudonym(), vec![user]));
+    assert_eq!(other.scope(|| user.text()), user.pseudonym());
+
+    user.confirm_text();
+    assert_eq!(other.scope(write), ("erased@example.org".to_owned(), vec![]));
+    user.forget_text();
+    UserId::named("erased@example.org").unwrap();
+    assert_eq!(write().1, [user]);
 }

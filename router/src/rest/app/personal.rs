@@ -170,10 +170,7 @@ pub async fn erase_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result
     responses((status = 200, description = "The erasure", body = Erasure)))]
 pub async fn get_erasure_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<Erasure>, Problem> {
     let (user, kind) = (path.user_id, PersonalJobKind::Erasure);
-    let job = job(&app, user, call::personal::Job { user, kind }).await?;
-    // Parsing the path has cached the erased user's external id again.
-    user.forget_text();
-    Ok(Json(job.into()))
+    Ok(Json(job(&app, user, call::personal::Job { user, kind }).await?.into()))
 }
 
 /// Export a user's data

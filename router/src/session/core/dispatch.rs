@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tertulia_cluster_client::{Key, count_retry};
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{NamedTexts, UserId};
 use tertulia_wire::{
     Trace,
     client::{Command, CommandId, ErrorReply, Reply, SignedOut},
@@ -158,6 +158,7 @@ impl Core {
             attempts: 0,
             state: State::InFlight,
             trace: self.trace,
+            named: self.named.clone(),
             held,
         });
         if state == State::InFlight {
@@ -241,15 +242,31 @@ impl Core {
         } else {
             Some(Box::new(job))
         };
-        self.queries.push(PendingQuery { ticket, id, kind, asked, received, trace, waiting });
+        self.queries.push(PendingQuery {
+            ticket,
+            id,
+            kind,
+            asked,
+            received,
+            trace,
+            named: self.named.clone(),
+            waiting,
+        });
     }
 
     /// Takes back a reply that names users whose texts this router lacks. Returns the job that fetches them; the reply
     /// follows as [`Effect::FetchedReply`]. Meanwhile it counts as a large query, which bounds such replies.
-    pub fn fetch_texts(&mut self, id: Option<CommandId>, reply: Reply, missing: Vec<UserId>, now: Now) -> Effect {
+    pub fn fetch_texts(
+        &mut self,
+        id: Option<CommandId>,
+        reply: Reply,
+        missing: Vec<UserId>,
+        named: NamedTexts,
+        now: Now,
+    ) -> Effect {
         let (ticket, kind, received) = (self.ticket(), reply.type_name(), now.instant);
         let asked = ReplyContext::Texts(Box::new(reply));
-        self.queries.push(PendingQuery { ticket, id, kind, asked, received, trace: None, waiting: None });
+        self.queries.push(PendingQuery { ticket, id, kind, asked, received, trace: None, named, waiting: None });
         let (job, deadline) = (Job::Hold(Work::Texts(missing)), received + self.shared.policy.hold);
         Effect::Start { ticket, job, deadline, trace: None }
     }
@@ -322,6 +339,7 @@ impl Core {
     /// Replies to a finished ordered write.
     pub(super) fn end(&self, done: Pending, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let after = now.instant.saturating_duration_since(done.received);
+        repeat(done.named, effects);
         self.answer_after(after, done.id, done.kind, done.ordered.reply(outcome), effects);
     }
 
@@ -358,6 +376,7 @@ impl Core {
         }
         let ends =
             matches!(reply, Reply::SignedOut(SignedOut { current: true })) || matches!(self.phase, Phase::SignedOut);
+        repeat(done.named, effects);
         if was_answered {
             effects.push(Effect::FetchedReply { id: done.id, reply });
         } else {
@@ -374,6 +393,12 @@ impl Core {
                 effects.push(Effect::Start { ticket: *ticket, job: *job, deadline, trace: *trace });
             }
         }
+    }
+}
+
+fn repeat(named: NamedTexts, effects: &mut Vec<Effect>) {
+    if !named.is_empty() {
+        effects.push(Effect::Repeat(named));
     }
 }
 

@@ -1,6 +1,6 @@
 //! How a session begins: from `hello` to `welcome`.
 
-use tertulia_shard_map::Rev;
+use tertulia_shard_map::{NamedTexts, Rev};
 use tertulia_wire::{
     client::{
         ClientInfo, ClientVersion, CloseCode, Command, CommandId, EncryptionPolicy, ErrorCode, ErrorReply, Format,
@@ -93,7 +93,8 @@ impl Core {
         let held = self.hold(bytes + OVERHEAD_BYTES)?;
         match &mut self.phase {
             Phase::Attaching { waiting, .. } if waiting.len() < ATTACHING_COMMANDS_MAX => {
-                waiting.push(Waiting { id, command, trace: self.trace, no_reply: self.no_reply, held });
+                let named = self.named.clone();
+                waiting.push(Waiting { id, command, trace: self.trace, no_reply: self.no_reply, named, held });
                 Ok(())
             }
             _ => Err(overloaded(
@@ -133,15 +134,17 @@ impl Core {
                 if let Some(ban) = self.restrictions.ban() {
                     return self.refuse_hello(hello, ban, effects);
                 }
+                // The user is not erased, so the attach has stored their id.
+                identity.user.confirm_text();
                 let welcome = self.welcome(identity, attached, now);
                 let after = now.instant.saturating_duration_since(received);
                 self.answer_after(after, hello, HELLO, Reply::Welcome(welcome), effects);
-                for Waiting { id, command, trace, no_reply, held } in waiting {
+                for Waiting { id, command, trace, no_reply, named, held } in waiting {
                     drop(held);
-                    (self.trace, self.no_reply) = (trace, no_reply);
+                    (self.trace, self.no_reply, self.named) = (trace, no_reply, named);
                     self.command(id, command, now, effects);
                 }
-                (self.trace, self.no_reply) = (None, false);
+                (self.trace, self.no_reply, self.named) = (None, false, NamedTexts::default());
                 return;
             }
             Outcome::Answered(_) => internal(),

@@ -9,6 +9,7 @@ mod merge;
 mod merge_features;
 mod pages;
 mod person;
+mod pseudonyms;
 mod push;
 
 use std::time::Duration;

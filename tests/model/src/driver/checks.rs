@@ -46,14 +46,13 @@ impl Driver<'_> {
             (Some(fact), None) => format!("{name} lacks {}", variant(fact)),
             (None, Some(fact)) => format!("{name} has an extra {}", variant(fact)),
             (None, None) => {
-                let mut allowed = match query {
+                let allowed = match query {
                     Query::Report(_) | Query::Evidence(_) => self.model.storable(&Place::Table("report".into())),
                     // These readers received texts before they were removed, so only their final copy is checked.
                     Query::Feed(Consumer::Steady) | Query::Screen(_) => return Vec::new(),
                     Query::Archive(user) => self.model.accounts[&user].exported.clone(),
                     _ => self.model.readable(reader),
                 };
-                allowed.extend(self.model.in_routers());
                 return self.leaks(&name, &answer.to_string(), &allowed);
             }
         };

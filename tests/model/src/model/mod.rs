@@ -57,8 +57,6 @@ pub struct Model {
     named_outside: BTreeSet<User>,
     /// The steps other than `Send` that have made an event by a request with a `temp_id`.
     pub repeatable: BTreeSet<No>,
-    /// Erased users whose id a token or a repeated request has named since, so that routers may show it.
-    named_again: BTreeSet<User>,
     /// Erased users whom somebody has blocked since. The id is stored as the blocker wrote it, for the blocker's list.
     blocked_after_erasure: BTreeSet<User>,
     temp_ids: BTreeSet<(Chat, User, TempId)>,
@@ -124,8 +122,6 @@ impl Model {
 
     /// What happens even if the step is refused.
     fn begin(&mut self, actor: Actor, action: &Action) -> Option<()> {
-        let is_named = |user: &User| *user == actor.user || matches!(action, Action::Retry(_) | Action::Repeat(_));
-        self.named_again.extend(PEOPLE.into_iter().filter(|user| self.accounts[user].is_erased && is_named(user)));
         self.note_origin(actor, action)?;
         match action {
             Action::Block(user) if self.accounts[user].is_erased => self.blocked_after_erasure.extend([*user]),

@@ -57,11 +57,6 @@ impl Model {
         all
     }
 
-    /// What any response may have besides.
-    pub fn in_routers(&self) -> impl Iterator<Item = Canary> {
-        self.named_again.iter().copied().map(Canary::Id)
-    }
-
     fn outside_messages(&self) -> BTreeSet<Canary> {
         let ids = PEOPLE.into_iter().filter(|user| !self.accounts[user].is_erased).map(Canary::Id);
         // A group's first name outlasts a first setting that has the same canary.

@@ -106,7 +106,7 @@ fn a_session_at_rest_keeps_no_memory_of_bursts() {
 #[test]
 fn the_session_structs_stay_within_their_size_budget() {
     let bytes = size_of::<Core>() + size_of::<crate::session::PushQueue>();
-    assert!(bytes <= 568, "{bytes}: what few sessions need is boxed");
+    assert!(bytes <= 576, "{bytes}: what few sessions need is boxed");
 }
 
 #[test]
