@@ -141,6 +141,10 @@ ulid_id!(
     SignInId
 );
 ulid_id!(
+    /// A client's own name for one sign-in on one device. Refreshed tokens share it.
+    InstallationId
+);
+ulid_id!(
     /// A report, a held message or a removal: see [`ReportId::derived`].
     ReportId
 );

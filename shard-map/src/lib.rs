@@ -43,9 +43,9 @@ pub use external_id::{Blinding, EXTERNAL_ID_BYTES, InvalidExternalId, NamedTexts
 pub use generations::Generations;
 pub use group::{derived_group_id, is_reserved_group_id, own_group_id, reserved_group_id};
 pub use ids::{
-    AttachmentId, ClusterId, ConversationId, DeviceId, DeviceMessageId, Epoch, EventId, Incarnation, InvalidId,
-    JoinTokenId, KeyDeviceId, Level, MapVersion, MessageNo, MoveId, NodeId, QueuePosition, ReportId, Rev, RouterId,
-    SanctionId, Seq, SessionId, SignInId, StoreId, UserId, WorkerId,
+    AttachmentId, ClusterId, ConversationId, DeviceId, DeviceMessageId, Epoch, EventId, Incarnation, InstallationId,
+    InvalidId, JoinTokenId, KeyDeviceId, Level, MapVersion, MessageNo, MoveId, NodeId, QueuePosition, ReportId, Rev,
+    RouterId, SanctionId, Seq, SessionId, SignInId, StoreId, UserId, WorkerId,
 };
 pub use map::{
     MAX_ADDRESS_BYTES, MAX_NAME_BYTES, MAX_NODES, MAX_RETIRED_IDS, MAX_STORES, NodeEntry, NodeState, Owner, ShardMap,

@@ -9,8 +9,8 @@ use utoipa::{
 };
 
 use crate::{
-    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EXTERNAL_ID_BYTES, EventId, KeyDeviceId, Level, MessageNo,
-    QueuePosition, ReportId, Rev, SanctionId, Seq, SessionId, SignInId, SlotCount, UserId,
+    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EXTERNAL_ID_BYTES, EventId, InstallationId, KeyDeviceId,
+    Level, MessageNo, QueuePosition, ReportId, Rev, SanctionId, Seq, SessionId, SignInId, SlotCount, UserId,
 };
 
 /// Stores keep counters as signed 64-bit integers.
@@ -76,6 +76,7 @@ schemas! {
     EventId: ulid("0-7", "The id of an event, unique in the cluster: a ULID.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),
     DeviceId: ulid("0-7", "The id of a device, derived from its platform and token.", "2J8MTEBM4SVJ5ZN7HWZVMQYH0F"),
     SignInId: ulid("0-7", "The id of a sign-in, from the list of sessions.", "5W3T8ZN2B9P5YJ2W8D0H7G4C1F"),
+    InstallationId: ulid("0-7", "The id of an installation: a random ULID of the client's making.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),
     SessionId: ulid("0-7", "The id of one connection.", "01K8ZN1V9T0Y6XQ6W6K3N4R0BC"),
     SanctionId: ulid("0-7", "The id of a sanction.", "3D8MTEBM4SVJ5ZN7HWZVMQYH0F"),
     KeyDeviceId: ulid("0-7", "The id of a device with keys of its own: a ULID of the device's making.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),

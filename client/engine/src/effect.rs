@@ -1,6 +1,6 @@
 //! The effects that the engine asks its driver to perform.
 
-use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
+use tertulia_shard_map::{ConversationId, InstallationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
     BlockChanged, Command, CommandId, ConversationRow, ConversationSettings, EncryptionPolicy, ErrorReply, Event,
     KeptConversation, PresenceState, Profile, Receipt, Reply, Signal, TypingState,
@@ -101,6 +101,8 @@ pub enum Change {
     Rereading,
     /// The cluster's policy, for conversations that have none of their own.
     EncryptionPolicy(EncryptionPolicy),
+    /// Replaces the installation, which was signed out.
+    Installation(InstallationId),
 }
 
 /// Events of one conversation, in ascending order and without a gap.
@@ -177,6 +179,8 @@ pub enum StopReason {
     Disabled,
     /// The token and the local database belong to different users.
     WrongUser,
+    /// Another device or the back end has signed this device out. Connect again only after the user has signed in again.
+    SignedOut,
 }
 
 #[derive(Debug, Clone, PartialEq)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tertulia_shard_map::{ConversationId, Level, UserId};
+use tertulia_shard_map::{ConversationId, InstallationId, Level, UserId};
 use tertulia_wire::{
     client::{ClientInfo, Command, CommandId, EncryptionPolicy, ErrorReply, Event, Outbound, Push, Reply},
     cluster::OLDEST,
@@ -83,6 +83,7 @@ pub struct Engine {
     pub(crate) rules: KnownRules,
     pub(crate) streams: Streams,
     pub(crate) level: Level,
+    pub(crate) installation: InstallationId,
     /// The cluster's policy, from the last `welcome`.
     pub(crate) encryption: EncryptionPolicy,
     pub(crate) welcomed_at_ms: Option<i64>,
@@ -112,6 +113,7 @@ impl Engine {
         let mut engine = Self {
             client: settings.client,
             user: loaded.user,
+            installation: loaded.installation,
             rng: Rng::new(settings.seed),
             link: Link::default(),
             in_flight: BTreeMap::new(),
@@ -142,6 +144,10 @@ impl Engine {
 
     pub const fn user(&self) -> UserId {
         self.user
+    }
+
+    pub const fn installation(&self) -> InstallationId {
+        self.installation
     }
 
     /// The server's time in its last `welcome`.

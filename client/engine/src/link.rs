@@ -1,5 +1,6 @@
 //! The connection's life cycle: connecting, `hello`, liveness checks and disconnecting.
 
+use tertulia_shard_map::InstallationId;
 use tertulia_wire::{
     client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply},
     cluster::OLDEST,
@@ -55,6 +56,10 @@ pub struct Link {
     token: Option<String>,
     /// The last token was refused.
     renew: bool,
+    /// A token was refused, and not for its age, since the last `welcome`.
+    is_unauthorized: bool,
+    /// The server of this connection has refused `hello` with an installation, as that of 0.6.0 does.
+    omits_installation: bool,
     /// The last error about the session itself. It decides whether and how to reconnect.
     warning: Option<ErrorCode>,
     /// The server's message about a ban from signing in. The next `hello` clears it.
@@ -76,6 +81,8 @@ impl Default for Link {
             attempt: 0,
             token: None,
             renew: false,
+            is_unauthorized: false,
+            omits_installation: false,
             warning: None,
             ban: None,
             received_at: Moment::default(),
@@ -117,6 +124,7 @@ impl Link {
     }
 
     pub fn warned(&mut self, error: &ErrorReply) {
+        self.is_unauthorized |= error.code == ErrorCode::Unauthorized;
         self.warning = Some(error.code);
         self.ban = error.moderation.is_some().then(|| error.message.clone());
     }
@@ -233,15 +241,28 @@ impl Engine {
             return;
         }
         if token.is_none() {
+            // The app has taken the refusal for a sign-out.
+            if self.link.is_unauthorized {
+                self.replace_installation(step);
+            }
             return self.lost(None, step);
         }
         (self.link.token, self.link.renew) = (token, false);
         self.connect(step);
     }
 
+    /// The server refuses an installation that was signed out, so the next sign-in needs another.
+    fn replace_installation(&mut self, step: &mut Step<'_>) {
+        let change = u128::from(self.rng.up_to(u64::MAX));
+        self.installation = InstallationId::from_u128(self.installation.to_u128() ^ change);
+        self.link.is_unauthorized = false;
+        step.changes.push(Change::Installation(self.installation));
+    }
+
     pub(crate) fn opened(&mut self, step: &mut Step<'_>) {
         if let State::Opening { since } = self.link.state {
             (self.link.warning, self.link.leave_at, self.link.probed_at) = (None, None, None);
+            self.link.omits_installation = false;
             self.send_hello(since, step);
         }
     }
@@ -250,7 +271,8 @@ impl Engine {
         self.link.ban = None;
         self.set_link_state(State::Greeting { since, again_at: None }, step);
         let (token, client, rev) = (self.link.token.clone(), self.client.clone(), self.inbox.rev_for_hello());
-        self.send_command(Command::Hello(Hello { token, client, rev }), InFlight::Hello, step);
+        let installation = (!self.link.omits_installation).then_some(self.installation);
+        self.send_command(Command::Hello(Hello { token, client, rev, installation }), InFlight::Hello, step);
     }
 
     pub(crate) fn on_hello_reply(&mut self, reply: Reply, step: &mut Step<'_>) {
@@ -262,7 +284,7 @@ impl Engine {
                 self.drop_link(None, step);
             }
             Reply::Welcome(welcome) if welcome.user.user_id == self.user => {
-                self.link.attempt = 0;
+                (self.link.attempt, self.link.is_unauthorized) = (0, false);
                 self.link.ping_interval_ms = welcome.ping_interval_ms.clamp(1_000, 10 * 60_000);
                 self.link.alive(step.now);
                 self.renewal.start(welcome.token_expires_in_ms, step.now);
@@ -284,6 +306,15 @@ impl Engine {
                 self.want_shown_streams();
             }
             Reply::Welcome(_) => self.stop(StopReason::WrongUser, step),
+            Reply::Error(error) if error.code == ErrorCode::BadRequest && !self.link.omits_installation => {
+                self.link.omits_installation = true;
+                self.send_hello(since, step);
+            }
+            Reply::Error(error) if error.installation_ended => {
+                self.replace_installation(step);
+                self.link.renew = true;
+                self.stop(StopReason::SignedOut, step);
+            }
             Reply::Error(error) if error.retryable => {
                 let pause = retry_delay_ms(&error, &mut self.rng, self.link.attempt);
                 self.link.attempt += 1;

@@ -1,12 +1,14 @@
 //! The committed state from which an engine starts.
 
-use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, InstallationId, Rev, Seq, UserId};
 
 use crate::{OutboxCommand, SendingRules};
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Loaded {
     pub user: UserId,
+    /// Random, and known only to this device and the server.
+    pub installation: InstallationId,
     pub rev: Rev,
     /// Whether the inbox must be synced again, because the release that stored it ignored some of its fields.
     pub rereads: bool,

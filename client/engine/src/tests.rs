@@ -48,6 +48,7 @@ fn conversation() -> ConversationId {
 fn loaded() -> Loaded {
     Loaded {
         user: ANA,
+        installation: tertulia_shard_map::InstallationId::from_u128(1),
         rev: Rev::ZERO,
         rereads: false,
         conversations: Vec::new(),

@@ -161,6 +161,10 @@ impl Commit<'_> {
             }
             Change::DropOutbox(conversation) => Ok(removal::drop_outbox(self.transaction, *conversation)?),
             Change::Rereading => Ok(self.transaction.execute_batch(REREADING)?),
+            Change::Installation(installation) => {
+                self.transaction.execute("UPDATE sync_state SET installation = ?1", [Id(*installation)])?;
+                Ok(())
+            }
             Change::EncryptionPolicy(policy) => {
                 let set = "UPDATE sync_state SET encryption = ?1 WHERE encryption <> ?1";
                 self.touched.list |= self.transaction.prepare_cached(set)?.execute([policy.as_str()])? > 0;

@@ -26,9 +26,10 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails or has invalid data.
     pub fn load(self) -> Result<Loaded, StoreError> {
-        let (rev, rereads): (Count, bool) =
-            self.connection
-                .query_row("SELECT rev, rereads FROM sync_state", [], |row| Ok((row.get(0)?, row.get(1)?)))?;
+        let (rev, rereads, Id(installation)): (Count, bool, _) =
+            self.connection.query_row("SELECT rev, rereads, installation FROM sync_state", [], |row| {
+                Ok((row.get(0)?, row.get(1)?, row.get(2)?))
+            })?;
         let mut statement = self.connection.prepare_cached(CONVERSATIONS)?;
         let conversations = statement.query_map([], |row| {
             let seq = |column: usize| row.get::<_, Count>(column).map(Seq::from);
@@ -61,7 +62,15 @@ impl Reads<'_> {
         let mut statement = self.connection.prepare_cached("SELECT user_id FROM profiles")?;
         let profiles =
             statement.query_map([], |row| row.get::<_, Id<UserId>>(0).map(|Id(id)| id))?.collect::<Result<_, _>>()?;
-        Ok(Loaded { user: self.user, rev: Rev::from(rev), rereads, conversations, outbox: self.outbox()?, profiles })
+        Ok(Loaded {
+            user: self.user,
+            installation,
+            rev: Rev::from(rev),
+            rereads,
+            conversations,
+            outbox: self.outbox()?,
+            profiles,
+        })
     }
 
     pub(crate) fn outbox(self) -> Result<Vec<LoadedEntry>, StoreError> {

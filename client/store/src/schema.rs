@@ -7,7 +7,7 @@ use tertulia_wire::words::folded;
 use crate::{BUSY_TIMEOUT, StoreError, sql::Id};
 
 /// The migration at index N upgrades a file from version N to N + 1. Released migrations never change.
-pub const MIGRATIONS: [&str; 11] = [
+pub const MIGRATIONS: [&str; 12] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
@@ -19,6 +19,7 @@ pub const MIGRATIONS: [&str; 11] = [
     include_str!("../migrations/9.sql"),
     include_str!("../migrations/10.sql"),
     include_str!("../migrations/11.sql"),
+    include_str!("../migrations/12.sql"),
 ];
 
 /// Applies the settings that every connection needs.
@@ -78,7 +79,10 @@ pub fn migrate(connection: &mut Connection, user: UserId) -> Result<(), StoreErr
         transaction.query_row("SELECT user_id FROM sync_state", [], |row| row.get(0)).optional()?;
     match owner {
         None => {
-            transaction.execute("INSERT INTO sync_state (user_id, rev) VALUES (?1, 0)", [Id(user)])?;
+            transaction.execute(
+                "INSERT INTO sync_state (user_id, rev, installation) VALUES (?1, 0, randomblob(16))",
+                [Id(user)],
+            )?;
         }
         Some(Id(found)) if found != user => return Err(StoreError::OtherUser { found }),
         Some(_) => {}

@@ -6,7 +6,8 @@ use rusqlite::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{
-    ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, SignInId, UserId,
+    ConversationId, DeviceId, DeviceMessageId, EventId, InstallationId, KeyDeviceId, MessageNo, Rev, Seq, SignInId,
+    UserId,
 };
 
 /// A ULID in a column: its 16 bytes.
@@ -31,7 +32,7 @@ macro_rules! ids {
     )*};
 }
 
-ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, SignInId, UserId);
+ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, InstallationId, SignInId, UserId);
 
 /// A counter in a column. The protocol keeps counters below 2^63, so they fit SQLite's integers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

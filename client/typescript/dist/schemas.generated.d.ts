@@ -246,6 +246,7 @@ export type EncryptionPolicy = "unset" | "never" | "allowed" | "required";
 export type ErrorCode = "bad_frame" | "bad_request" | "unknown_type" | "not_expected" | "unauthorized" | "token_expired" | "client_outdated" | "not_found" | "conflict" | "blocked" | "forbidden" | "no_change" | "limit_reached" | "rate_limited" | "overloaded" | "unavailable" | "internal";
 export type ErrorReply = {
     code: string;
+    installation_ended?: boolean;
     /** An English explanation for developers. Do not show it to users or parse it. */
     message: string;
     /** Whether the same command may succeed later. */

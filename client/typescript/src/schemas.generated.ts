@@ -265,6 +265,7 @@ export type ErrorCode = "bad_frame" | "bad_request" | "unknown_type" | "not_expe
 
 export type ErrorReply = {
     code: string;
+    installation_ended?: boolean;
     /** An English explanation for developers. Do not show it to users or parse it. */
     message: string;
     /** Whether the same command may succeed later. */

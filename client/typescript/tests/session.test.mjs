@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import WebSocket from "ws";
 
-import { directConversationId } from "../src/index.js";
+import { directConversationId, memoryStorage } from "../src/index.js";
 import { ANA, BRUNO, ME } from "./support/events.mjs";
 import { Server, isOnline, textsOf, until } from "./support/server.mjs";
 
@@ -457,4 +457,38 @@ test("nothing is written to a socket that is closing", async (t) => {
   send.mock.resetCalls();
   ana.probe();
   assert.equal(send.mock.callCount(), 0);
+});
+
+test("a client keeps its installation until that is signed out, and names it to the REST API too", async (t) => {
+  const server = await serverOf(t);
+  const named = [];
+  const headers = [];
+  let ended;
+  server.refusesInstallation = (id) => {
+    named.push(id);
+    return id === ended && { code: "unauthorized", installation_ended: true };
+  };
+  const fetch = async (_, init) => {
+    headers.push(init.headers["tertulia-installation"]);
+    return new Response("{}");
+  };
+  const options = { storage: memoryStorage(), fetch };
+  const first = await started(t, server, ANA, options);
+  await first.rest("GET", "/v1/devices");
+  first.stop();
+  [ended] = named;
+  assert.deepEqual(headers, [ended]);
+
+  const second = await server.client(t, ANA, options);
+  second.start();
+  assert.equal(await stopped(second), "unauthorized");
+  assert.deepEqual(named, [ended, ended]);
+  second.start();
+  await isOnline(second);
+});
+
+test("a client connects to a server that knows no installations", async (t) => {
+  const server = await serverOf(t);
+  server.refusesInstallation = (id) => id && { code: "bad_request" };
+  await started(t, server, ANA);
 });

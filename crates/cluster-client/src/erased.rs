@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::{
     ListedErasure, PersonalCall,
     call::{self, Request},

@@ -20,12 +20,23 @@ pub struct ErrorReply {
     /// With `forbidden`, if moderation stopped the command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moderation: Option<Box<Moderation>>,
+    /// With `unauthorized`, if the `installation` of a `hello` is signed out. No token helps: stop, and make a new
+    /// installation for the next sign-in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub installation_ended: bool,
 }
 
 impl ErrorReply {
     /// Creates an error whose `retryable` follows from the code.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), retryable: code.retryable(), retry_after_ms: None, moderation: None }
+        Self {
+            code,
+            message: message.into(),
+            retryable: code.retryable(),
+            retry_after_ms: None,
+            moderation: None,
+            installation_ended: false,
+        }
     }
 
     /// The error for a token that has been signed out.

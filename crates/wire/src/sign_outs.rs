@@ -16,6 +16,10 @@ pub struct SignIn {
     /// When the user signed in, if the token has that claim.
     pub began_at_ms: Option<i64>,
     pub renewal: Renewal,
+    /// What ties the tokens of one device together if they have nothing in common. The client chooses it, so it never
+    /// replaces a check of `id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub installation: Option<SignInId>,
 }
 
 /// What a refreshed token has in common with the one before it.
@@ -32,7 +36,21 @@ pub enum Renewal {
 impl SignIn {
     /// A sign-in of which only the id is known.
     pub const fn unknown(id: SignInId) -> Self {
-        Self { id, began_at_ms: None, renewal: Renewal::KeepsId }
+        Self { id, began_at_ms: None, renewal: Renewal::KeepsId, installation: None }
+    }
+
+    /// The id that clients see, which outlasts a refresh if possible.
+    pub fn listed_id(&self) -> SignInId {
+        self.installation.unwrap_or(self.id)
+    }
+
+    pub fn has_id(&self, id: SignInId) -> bool {
+        self.id == id || self.installation == Some(id)
+    }
+
+    /// Whether both have a token or an installation in common.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.has_id(other.id) || self.has_id(other.listed_id())
     }
 }
 
@@ -56,14 +74,30 @@ struct Revoked {
     ends_ms: Option<i64>,
 }
 
+impl Revoked {
+    /// An installation is no credential, so a full list drops it as it drops an expired token.
+    const fn installation(id: SignInId) -> Self {
+        Self { id, cover_ms: 0, ends_ms: Some(0) }
+    }
+}
+
 impl SignOuts {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
     pub fn refuses(&self, sign_in: &SignIn) -> bool {
-        let is_spared = self.spared.is_some_and(|spared| spared.id == sign_in.id);
-        self.has_revoked(sign_in.id) || (!is_spared && self.cuts_off(sign_in.began_at_ms))
+        let is_spared = self.spared.is_some_and(|spared| {
+            spared.id == sign_in.id || sign_in.installation.is_some_and(|it| spared.installation == Some(it))
+        });
+        self.has_revoked(sign_in.id)
+            || self.has_ended_installation(sign_in)
+            || (!is_spared && self.cuts_off(sign_in.began_at_ms))
+    }
+
+    /// Whether every token is refused that comes with this sign-in's installation.
+    pub fn has_ended_installation(&self, sign_in: &SignIn) -> bool {
+        sign_in.installation.is_some_and(|it| self.has_revoked(it))
     }
 
     /// Whether the cutoff refuses a sign-in that began at this time.
@@ -83,21 +117,35 @@ impl SignOuts {
     /// Signs out one sign-in. If the list is full, the entries in `together` are evicted last, because a retry would
     /// add them again.
     fn revoke_among(&mut self, together: &[SignIn], sign_in: &SignIn, at_ms: i64) {
-        self.spared.take_if(|spared| spared.id == sign_in.id);
+        self.spared.take_if(|spared| spared.is_same(sign_in));
+        self.revoke_token(together, sign_in, at_ms);
+        if let Some(id) = sign_in.installation.filter(|id| !self.has_revoked(*id)) {
+            self.add(together, Revoked::installation(id), at_ms);
+        }
+    }
+
+    fn revoke_token(&mut self, together: &[SignIn], sign_in: &SignIn, at_ms: i64) {
         let is_covered = sign_in.renewal != Renewal::KeepsId && self.cuts_off(sign_in.began_at_ms);
-        if is_covered || self.has_revoked(sign_in.id) {
+        // A token's id can also serve as an installation, whose entry would not last as long as the token.
+        let as_installation = Revoked::installation(sign_in.id);
+        if is_covered || self.revoked.iter().any(|it| it.id == sign_in.id && *it != as_installation) {
             return;
         }
-        if self.revoked.len() >= REVOKED_MAX {
-            self.make_room(together, at_ms);
-        }
+        self.revoked.retain(|it| *it != as_installation);
         let began = sign_in.began_at_ms.unwrap_or(at_ms);
         let (cover_ms, ends_ms) = match sign_in.renewal {
             Renewal::KeepsTime => (began, None),
             Renewal::KeepsId => (began.max(at_ms), None),
             Renewal::KeepsNothing { expires_at_ms } => (began, Some(expires_at_ms)),
         };
-        self.revoked.push(Revoked { id: sign_in.id, cover_ms, ends_ms });
+        self.add(together, Revoked { id: sign_in.id, cover_ms, ends_ms }, at_ms);
+    }
+
+    fn add(&mut self, together: &[SignIn], revoked: Revoked, at_ms: i64) {
+        if self.revoked.len() >= REVOKED_MAX {
+            self.make_room(together, at_ms);
+        }
+        self.revoked.push(revoked);
     }
 
     /// Signs out everything that began until `at_ms`, except `spared`.
@@ -109,7 +157,7 @@ impl SignOuts {
         let is_late = self.cutoff_ms.is_some_and(|cutoff| cutoff > at_ms);
         let before = self.spared.take_if(|it| !is_late || it.began_at_ms.is_none_or(|began| began <= at_ms));
         self.cutoff_ms = self.cutoff_ms.max(Some(at_ms));
-        for sign_in in known.iter().chain(&before).filter(|it| spared.is_none_or(|spared| spared.id != it.id)) {
+        for sign_in in known.iter().chain(&before).filter(|it| spared.is_none_or(|spared| !spared.is_same(it))) {
             self.revoke_among(known, sign_in, at_ms);
         }
         self.spared = spared.or(self.spared);
@@ -119,7 +167,7 @@ impl SignOuts {
     fn make_room(&mut self, together: &[SignIn], now_ms: i64) {
         let cost = |it: &Revoked| {
             let needed_cutoff = it.ends_ms.is_none_or(|ends| ends > now_ms).then_some(it.cover_ms);
-            (together.iter().any(|sign_in| sign_in.id == it.id), needed_cutoff)
+            (together.iter().any(|sign_in| sign_in.has_id(it.id)), needed_cutoff)
         };
         if let Some((place, (_, cutoff))) = self.revoked.iter().map(cost).enumerate().min_by_key(|(_, cost)| *cost) {
             self.revoked.remove(place);
@@ -135,7 +183,7 @@ mod tests {
     use super::*;
 
     fn sign_in(id: u128, began_at_ms: i64, renewal: Renewal) -> SignIn {
-        SignIn { id: SignInId::from_u128(id), began_at_ms: Some(began_at_ms), renewal }
+        SignIn { id: SignInId::from_u128(id), began_at_ms: Some(began_at_ms), renewal, installation: None }
     }
 
     fn lasting(id: u128, began_at_ms: i64) -> SignIn {
@@ -171,6 +219,29 @@ mod tests {
         everywhere.cut_off(4_900, None, &[]);
         by_a_later_one.cut_off(7_000, Some(lasting(3, 6_000)), &[]);
         assert!(by_id.refuses(&own) && everywhere.refuses(&own) && by_a_later_one.refuses(&own));
+    }
+
+    fn installed(token: u128, began_at_ms: i64, installation: u128) -> SignIn {
+        let token = sign_in(token, began_at_ms, Renewal::KeepsNothing { expires_at_ms: 90_000 });
+        SignIn { installation: Some(SignInId::from_u128(installation)), ..token }
+    }
+
+    #[test]
+    fn a_sign_out_refuses_the_installations_next_token_and_its_own_under_any_installation() {
+        let mut outs = SignOuts::default();
+        outs.revoke(&installed(1, 1_000, 100), 2_000);
+        assert!(outs.refuses(&installed(2, 3_000, 100)) && outs.refuses(&installed(1, 1_000, 101)));
+        assert!(outs.refuses(&SignIn { installation: None, ..installed(1, 1_000, 100) }));
+        assert!(!outs.refuses(&installed(2, 3_000, 101)));
+    }
+
+    #[test]
+    fn a_cutoff_spares_the_earlier_tokens_of_the_callers_installation() {
+        let (own, registered, other) = (installed(2, 2_000, 100), installed(1, 1_000, 100), installed(3, 1_000, 101));
+        let mut outs = SignOuts::default();
+        outs.cut_off(5_000, Some(own), &[own, registered, other]);
+        assert!(!outs.refuses(&registered) && outs.refuses(&SignIn { installation: None, ..registered }));
+        assert!(outs.refuses(&installed(4, 6_000, 101)));
     }
 
     #[test]
@@ -215,7 +286,7 @@ mod tests {
         ) {
             let token = |(id, (began_at_ms, kind, expires_at_ms)): (usize, (Option<i64>, i32, i64))| {
                 let renewal = [Renewal::KeepsTime, Renewal::KeepsId, Renewal::KeepsNothing { expires_at_ms }][kind as usize];
-                SignIn { id: SignInId::from_u128(id as u128), began_at_ms, renewal }
+                SignIn { id: SignInId::from_u128(id as u128), began_at_ms, renewal, installation: None }
             };
             let tokens: Vec<SignIn> = tokens.into_iter().enumerate().map(token).collect();
             let (mut outs, mut refused) = (SignOuts::default(), vec![false; tokens.len()]);

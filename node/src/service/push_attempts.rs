@@ -128,7 +128,7 @@ impl UserCall {
         let sessions = timeout(LOOKUP_TIMEOUT, shared.mailboxes.sessions_of(slot, user)).await;
         let sessions = sessions.ok().flatten().unwrap_or_default();
         let is_connected =
-            |it: &&StoredDevice| it.sign_in.is_some_and(|own| sessions.iter().any(|it| it.sign_in.id == own.id));
+            |it: &&StoredDevice| it.sign_in.is_some_and(|own| sessions.iter().any(|it| it.sign_in.is_same(&own)));
         let connected = devices.iter().filter(is_connected).map(|it| it.device).collect();
         Ok(NotifyReply::Targets { devices: devices.into_iter().map(StoredDevice::for_worker).collect(), connected })
     }

@@ -80,26 +80,31 @@ impl KnownSignIns {
     /// One entry per sign-in. A socket describes it better than a push device.
     fn list(self, origin: RelayOrigin) -> SessionList {
         let entry = |sign_in: SignIn, since_ms: i64| ListedSession {
-            sign_in_id: sign_in.id,
+            sign_in_id: sign_in.listed_id(),
             platform: None,
             version: None,
             since_ms: sign_in.began_at_ms.unwrap_or(since_ms),
             connected: false,
-            current: origin.sign_in.is_some_and(|own| own.id == sign_in.id),
+            current: origin.sign_in.is_some_and(|own| own.is_same(&sign_in)),
         };
-        let described = |it: SessionDetails| {
+        let described = |it: SessionDetails, connected: bool| {
             let (platform, version) = (Some(it.platform), Some(it.version));
-            ListedSession { platform, version, ..entry(it.sign_in, it.since_ms) }
+            (it.sign_in, ListedSession { platform, version, connected, ..entry(it.sign_in, it.since_ms) })
         };
-        let sockets = self.sockets.into_iter().map(|it| ListedSession { connected: true, ..described(it) });
-        let own = origin.sign_in.map(|own| entry(own, origin.at_ms));
-        let mut sessions: Vec<ListedSession> = Vec::new();
-        for found in sockets.chain(self.devices.into_iter().map(described)).chain(own) {
-            match sessions.iter_mut().find(|listed| listed.sign_in_id == found.sign_in_id) {
-                Some(listed) => listed.since_ms = listed.since_ms.min(found.since_ms),
-                None => sessions.push(found),
+        let sockets = self.sockets.into_iter().map(|it| described(it, true));
+        let devices = self.devices.into_iter().map(|it| described(it, false));
+        let own = origin.sign_in.map(|own| (own, entry(own, origin.at_ms)));
+        let mut entries: Vec<(SignIn, ListedSession)> = Vec::new();
+        for (sign_in, found) in sockets.chain(devices).chain(own) {
+            match entries.iter_mut().find(|(it, _)| it.is_same(&sign_in)) {
+                Some((_, listed)) => {
+                    listed.since_ms = listed.since_ms.min(found.since_ms);
+                    listed.current |= found.current;
+                }
+                None => entries.push((sign_in, found)),
             }
         }
+        let mut sessions: Vec<ListedSession> = entries.into_iter().map(|(_, listed)| listed).collect();
         sessions.sort_by_key(|it| (!it.current, Reverse(it.since_ms), it.sign_in_id));
         SessionList { sessions }
     }
@@ -114,9 +119,10 @@ impl KnownSignIns {
 fn target(command: &SignOut, caller: Option<SignIn>, known: Vec<SignIn>) -> Result<SignOutTarget, Refusal> {
     match (command.sign_in_id, command.scope, caller) {
         (Some(id), ..) => {
-            Ok(SignOutTarget::One(known.into_iter().find(|it| it.id == id).unwrap_or(SignIn::unknown(id))))
+            let named = known.iter().copied().find(|it| it.has_id(id)).unwrap_or(SignIn::unknown(id));
+            Ok(SignOutTarget::One(tokens_of(named, known)))
         }
-        (None, Some(SignOutScope::This), Some(own)) => Ok(SignOutTarget::One(own)),
+        (None, Some(SignOutScope::This), Some(own)) => Ok(SignOutTarget::One(tokens_of(own, known))),
         // Without `iat`, a cutoff time would also reject all of this issuer's future tokens.
         (None, Some(_), Some(SignIn { began_at_ms: None, .. })) => {
             Err(Refusal::NotAllowed("this needs tokens with `iat`: sign out each listed session instead".to_owned()))
@@ -127,6 +133,15 @@ fn target(command: &SignOut, caller: Option<SignIn>, known: Vec<SignIn>) -> Resu
     }
 }
 
+/// `first`, and those of `known` that a chain of shared tokens and installations ties to it.
+fn tokens_of(first: SignIn, mut known: Vec<SignIn>) -> Vec<SignIn> {
+    let mut tokens = vec![first];
+    while let Some(at) = known.iter().position(|it| tokens.iter().any(|token| token.is_same(it))) {
+        tokens.push(known.swap_remove(at));
+    }
+    tokens
+}
+
 #[cfg(test)]
 mod tests {
     use tertulia_shard_map::SignInId;
@@ -135,7 +150,7 @@ mod tests {
     use super::*;
 
     fn sign_in(id: u128, began_at_ms: Option<i64>) -> SignIn {
-        SignIn { id: SignInId::from_u128(id), began_at_ms, renewal: Renewal::KeepsId }
+        SignIn { id: SignInId::from_u128(id), began_at_ms, renewal: Renewal::KeepsId, installation: None }
     }
 
     fn seen(sign_in: SignIn, platform: &str, since_ms: i64) -> SessionDetails {

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 use sha2::{Digest, Sha256};
-use tertulia_shard_map::{SignInId, UserId};
-use tertulia_wire::{Renewal, SignIn};
+use tertulia_shard_map::{InstallationId, Level, SignInId, UserId};
+use tertulia_wire::{Renewal, SignIn, cluster::LEVEL};
 
-use super::token::Token;
+use super::{Identity, token::Token};
 
 const DOMAIN: &[u8] = b"tertulia/sign-in/v1";
 /// A time further in the future than this is probably in the wrong unit. It would escape every sign-out, so it is
@@ -38,11 +38,35 @@ pub(super) fn of_token(
         // Leave out the signature: anyone can turn a valid ECDSA signature into another valid one.
         (None, None, None) => (format!("token:{}", token.signed), one_token),
     };
+    let began_at_ms = authenticated.or_else(|| time("iat")).or_else(|| time("nbf"));
+    SignIn { id: id_of(user, &key), began_at_ms, renewal, installation: None }
+}
+
+fn id_of(user: UserId, key: &str) -> SignInId {
     let digest = Sha256::new().chain_update(DOMAIN).chain_update(user.to_bytes()).chain_update(key).finalize();
     let mut id = [0; 16];
     id.copy_from_slice(&digest[..16]);
-    let began_at_ms = authenticated.or_else(|| time("iat")).or_else(|| time("nbf"));
-    SignIn { id: SignInId::from_bytes(id), began_at_ms, renewal }
+    SignInId::from_bytes(id)
+}
+
+impl Identity {
+    /// Adds the installation that the client names, unless the token itself names its sign-in.
+    pub fn install(&mut self, installation: Option<InstallationId>, level: Level) {
+        if self.takes_installation(level) {
+            self.sign_in.installation = installation.map(|it| id_of(self.user, &format!("installation:{it}")));
+        }
+    }
+
+    /// Keeps a session's installation across a renewal. If its client has named none, its first token serves as one.
+    pub fn follow(&mut self, earlier: &Self, level: Level) {
+        if self.takes_installation(level) && earlier.takes_installation(level) {
+            self.sign_in.installation = Some(earlier.sign_in.listed_id());
+        }
+    }
+
+    fn takes_installation(&self, level: Level) -> bool {
+        level >= LEVEL && matches!(self.sign_in.renewal, Renewal::KeepsNothing { .. })
+    }
 }
 
 #[cfg(test)]

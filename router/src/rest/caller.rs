@@ -13,7 +13,7 @@ use tertulia_runtime::{
     clock::unix_ms,
     config::{Access, PushConfig, Resource, Scope},
 };
-use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_shard_map::{ConversationId, InstallationId, UserId};
 use tertulia_wire::{
     Trace,
     audit::Actor,
@@ -176,7 +176,8 @@ impl FromRequestParts<Api> for AsUser {
 
 impl AsUser {
     async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
-        let (admitted, identity) = identify(api, &parts.headers).await?;
+        let (admitted, mut identity) = identify(api, &parts.headers).await?;
+        identity.install(installation(&parts.headers)?, api.routes.level());
         permit_cell(parts)?.put(api.admission.request_permit(admitted, Account::User(identity.user))?);
         let trace = parts.extensions.get::<Trace>().copied();
         let restrictions = api.sign_ins.check(&api.ask(trace, None), &identity).await?;
@@ -236,6 +237,12 @@ async fn identify(api: &Api, headers: &HeaderMap) -> Result<(Admitted, Identity)
         verified = api.shared.identify(token, unix_ms());
     }
     Ok((admitted, verified.map_err(ErrorReply::from)?))
+}
+
+fn installation(headers: &HeaderMap) -> Result<Option<InstallationId>, Problem> {
+    let Some(value) = headers.get("tertulia-installation") else { return Ok(None) };
+    let id = value.to_str().ok().and_then(|text| text.parse().ok());
+    id.map(Some).ok_or_else(|| Problem::new(ErrorCode::BadRequest, "the header `Tertulia-Installation` must be a ULID"))
 }
 
 /// Checks the key's networks, expiry and scopes, and enters it in the request's audit record.

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use socketioxide::handler::Value;
-use tertulia_shard_map::Rev;
+use tertulia_shard_map::{InstallationId, Rev};
 use tertulia_wire::client::{ClientInfo, Command, ErrorCode, ErrorReply, Format, Hello, decode_commands};
 
 /// The platform assumed for a client that names none.
@@ -50,6 +50,8 @@ struct Auth {
     client: Option<ClientInfo>,
     #[serde(default)]
     rev: Option<Rev>,
+    #[serde(default)]
+    installation: Option<InstallationId>,
 }
 
 /// Builds a `hello` from a client's `auth` payload.
@@ -62,7 +64,7 @@ pub(super) fn hello(auth: Option<&Value>) -> Result<Hello, ErrorReply> {
     };
     let client =
         auth.client.unwrap_or_else(|| ClientInfo { platform: CLIENT_PLATFORM.into(), version: CLIENT_VERSION.into() });
-    Ok(Hello { token: auth.token, client, rev: auth.rev })
+    Ok(Hello { token: auth.token, client, rev: auth.rev, installation: auth.installation })
 }
 
 /// An outgoing envelope, split into the name and argument of a Socket.IO event.

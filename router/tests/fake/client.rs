@@ -130,7 +130,12 @@ impl TestClient {
 }
 
 pub fn hello(token: Option<String>) -> Command {
-    Command::Hello(Hello { token, client: ClientInfo { platform: "test".into(), version: "1".into() }, rev: None })
+    Command::Hello(Hello {
+        token,
+        client: ClientInfo { platform: "test".into(), version: "1".into() },
+        rev: None,
+        installation: None,
+    })
 }
 
 pub fn message(to: UserId, temp_id: &str, text: &str) -> Command {

@@ -202,7 +202,7 @@ impl Session {
 
 pub fn hello(token: &str, rev: Option<Rev>) -> Hello {
     let client = ClientInfo { platform: "bench".into(), version: env!("CARGO_PKG_VERSION").into() };
-    Hello { token: Some(token.to_owned()), client, rev }
+    Hello { token: Some(token.to_owned()), client, rev, installation: None }
 }
 
 /// How long to wait, if the router has refused the connection for now.

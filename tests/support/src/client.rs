@@ -52,7 +52,7 @@ pub enum Received {
 /// `hello` with this token, as a first start.
 pub fn hello(token: &str) -> Hello {
     let client = ClientInfo { platform: "test".into(), version: "1".into() };
-    Hello { token: Some(token.into()), client, rev: None }
+    Hello { token: Some(token.into()), client, rev: None, installation: None }
 }
 
 /// A plain message to a user's direct conversation.

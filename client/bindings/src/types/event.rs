@@ -14,6 +14,8 @@ pub enum ConnectionState {
     StoppedDisabled,
     /// The token belongs to another user.
     StoppedWrongUser,
+    /// Another device or the back end has signed this device out.
+    StoppedSignedOut,
 }
 
 impl From<Connection> for ConnectionState {
@@ -26,6 +28,7 @@ impl From<Connection> for ConnectionState {
             Connection::Stopped(StopReason::Outdated) => Self::StoppedOutdated,
             Connection::Stopped(StopReason::Disabled) => Self::StoppedDisabled,
             Connection::Stopped(StopReason::WrongUser) => Self::StoppedWrongUser,
+            Connection::Stopped(StopReason::SignedOut) => Self::StoppedSignedOut,
         }
     }
 }

@@ -111,3 +111,34 @@ fn a_network_that_comes_back_is_used_at_once() {
     rig.take(Input::Network(Reachability::Up));
     rig.send_hello(0);
 }
+
+/// Connects, and answers `hello` with an error. Returns the installation that it named.
+fn refuse_hello(rig: &mut Rig, reply: Reply) -> Option<tertulia_shard_map::InstallationId> {
+    if rig.sent.is_empty() {
+        rig.take(Input::Stage(Stage::Foreground));
+        rig.take(Input::Token(Some("token".into())));
+        rig.take(Input::Opened);
+    }
+    let Some((id, Command::Hello(hello))) = rig.sent.pop() else { panic!("no hello") };
+    rig.answer(id, reply);
+    hello.installation
+}
+
+#[test]
+fn hello_is_repeated_without_the_installation_for_a_server_that_refuses_it() {
+    let mut rig = Rig::new();
+    assert!(refuse_hello(&mut rig, error(ErrorCode::BadRequest)).is_some());
+    assert_eq!(refuse_hello(&mut rig, error(ErrorCode::BadRequest)), None);
+    assert!(rig.sent.is_empty() && rig.done.contains(&Effect::Close));
+}
+
+#[test]
+fn an_app_that_has_no_token_after_a_sign_out_signs_in_with_a_new_installation() {
+    for (code, is_replaced) in [(ErrorCode::Unauthorized, true), (ErrorCode::TokenExpired, false)] {
+        let mut rig = Rig::new();
+        let first = refuse_hello(&mut rig, error(code));
+        rig.wait(1);
+        rig.take(Input::Token(None));
+        assert_eq!(first != Some(rig.engine.installation()), is_replaced);
+    }
+}

@@ -73,7 +73,7 @@ impl Driver {
         if connection == Connection::Online {
             self.setup.problem.set(None);
             self.setup.live.state().permissions = self.engine.permissions();
-            self.encrypter.online(&self.router, self.engine.token().unwrap_or_default());
+            self.encrypter.online(&self.router, self.engine.token().unwrap_or_default(), self.engine.installation());
         } else {
             self.encrypter.offline();
             self.uploads.offline();

@@ -30,7 +30,7 @@ use rustls::ClientConfig;
 use tertulia_client_encryption::{Encryption, EncryptionError};
 use tertulia_client_engine::{Change, Input, Order, RequestFailure, SealFailure, Ticket};
 use tertulia_client_store::{Store, Touched};
-use tertulia_shard_map::{QueuePosition, UserId};
+use tertulia_shard_map::{InstallationId, QueuePosition, UserId};
 use tertulia_wire::client::{ErrorCode, ErrorReply, Reply};
 use tokio::time::Instant;
 
@@ -169,9 +169,9 @@ impl Encrypter {
     // --- the connection ---
 
     /// Reports a new connection. Key requests go to the same router.
-    pub fn online(&mut self, socket: &str, token: &str) {
+    pub fn online(&mut self, socket: &str, token: &str, installation: InstallationId) {
         self.offline();
-        self.server = Server::new(self.http.clone(), socket, token.to_owned());
+        self.server = Server::new(self.http.clone(), socket, token.to_owned(), installation);
         self.backoff_until = None;
         self.begin();
     }

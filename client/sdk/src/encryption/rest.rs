@@ -17,7 +17,7 @@ use tertulia_client_encryption::{
     RecoveryDevice, SendResult, WaitingMessage,
 };
 use tertulia_client_engine::SealFailure;
-use tertulia_shard_map::{DeviceId, KeyDeviceId, QueuePosition, UserId};
+use tertulia_shard_map::{DeviceId, InstallationId, KeyDeviceId, QueuePosition, UserId};
 use tertulia_wire::client::{ErrorCode, ErrorReply};
 
 pub use files::TRANSFER_TIMEOUT;
@@ -83,6 +83,7 @@ pub struct Server {
     base: String,
     /// Shared by all clones: an upload can outlast the token with which it began.
     token: tokio::sync::watch::Sender<String>,
+    installation: InstallationId,
 }
 
 #[derive(Deserialize)]
@@ -144,7 +145,7 @@ pub struct EntryPage {
 
 impl Server {
     /// Derives the API's address from the router's WebSocket URL.
-    pub fn new(http: reqwest::Client, socket: &str, token: String) -> Option<Self> {
+    pub fn new(http: reqwest::Client, socket: &str, token: String, installation: InstallationId) -> Option<Self> {
         let (scheme, rest) = socket.split_once("://")?;
         let scheme = match scheme {
             "wss" => "https",
@@ -153,7 +154,7 @@ impl Server {
         };
         let authority = rest.split(['/', '?', '#']).next()?;
         let token = tokio::sync::watch::Sender::new(token);
-        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token })
+        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token, installation })
     }
 
     pub fn set_token(&self, token: &str) {
@@ -163,6 +164,7 @@ impl Server {
     async fn call(&self, method: Method, path: &str, body: Option<String>) -> Result<Vec<u8>, RestError> {
         let mut request = self.http.request(method, format!("{}/{path}", self.base));
         request = request.header(AUTHORIZATION, format!("Bearer {}", *self.token.borrow()));
+        request = request.header("tertulia-installation", self.installation.to_string());
         if let Some(body) = body {
             request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
@@ -356,7 +358,10 @@ mod tests {
     #[test]
     fn the_rest_base_url_is_derived_from_the_websocket_url() {
         let http = http(&config(&Trust::WebPki).unwrap()).unwrap();
-        let base = |socket: &str| Server::new(http.clone(), socket, String::new()).map(|server| server.base);
+        let base = |socket: &str| {
+            Server::new(http.clone(), socket, String::new(), tertulia_shard_map::InstallationId::from_u128(1))
+                .map(|server| server.base)
+        };
         assert_eq!(base("wss://chat.example/v1/ws").as_deref(), Some("https://chat.example/v1"));
         assert_eq!(base("ws://127.0.0.1:80/v1/ws?x").as_deref(), Some("http://127.0.0.1:80/v1"));
         assert_eq!(base("chat.example"), None);

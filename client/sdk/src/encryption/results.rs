@@ -325,7 +325,7 @@ mod tests {
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
         let mut changes = encrypter.announcer.observe();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", tertulia_shard_map::InstallationId::from_u128(1));
         let refused = ErrorReply::new(ErrorCode::LimitReached, "too many devices");
         encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused.clone()))), &mut store).unwrap();
         assert_eq!(changes.next().await, Some(ClientEvent::Devices(ana)));
@@ -353,7 +353,7 @@ mod tests {
         let encryption = Encryption::open(store.connection(), ana, PickleKey::random()).unwrap();
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", tertulia_shard_map::InstallationId::from_u128(1));
         encrypter.is_published = true;
         for _ in 0..2 {
             let (answer, answered) = std::sync::mpsc::sync_channel(1);

@@ -62,7 +62,7 @@ async fn decryption_pauses_on_a_full_disk_instead_of_busy_looping() {
 #[tokio::test]
 async fn keys_that_could_not_be_made_on_a_full_disk_are_published_once_there_is_room() {
     let (mut encrypter, mut store) = encrypter();
-    encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
+    encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", tertulia_shard_map::InstallationId::from_u128(1));
     fill(&mut store, "encryption_account");
     assert!(encrypter.run_turn(&mut store).is_err());
     encrypter.pause();

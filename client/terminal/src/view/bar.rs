@@ -41,6 +41,7 @@ const fn stopped(reason: StopReason) -> &'static str {
         StopReason::Outdated => "stopped: this program is too old for the cluster",
         StopReason::Disabled => "stopped: this user is disabled",
         StopReason::WrongUser => "stopped: the token belongs to another user",
+        StopReason::SignedOut => "stopped: this device was signed out",
     }
 }
 

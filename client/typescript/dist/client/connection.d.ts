@@ -46,6 +46,10 @@ export type ConnectionParts = {
      * the data of the hello
      */
     hello: (token: string) => object;
+    installation?: {
+        id: string;
+        end(): void;
+    } | undefined;
     /**
      * returns why it is not for us, where it is not
      */

@@ -49,6 +49,8 @@ export class Core {
     cacheStore: Store | null;
     features: Features;
     clock: Clock;
+    /** @type {Installation} */
+    installation: Installation;
     /** Whom this user has blocked: `blocks.has(userId)`. */
     blocks: Blocks;
     connection: Connection;
@@ -146,6 +148,7 @@ import { fillRandom } from "../environment.js";
 import { Store } from "../storage/store.js";
 import { Features } from "./features.js";
 import { Clock } from "./clock.js";
+import { Installation } from "./installation.js";
 import { Blocks } from "./blocks.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";

@@ -35,6 +35,7 @@
  * @typedef {object} EncryptionHost
  * @property {string} url
  * @property {() => string | null} token that of the connection
+ * @property {() => string} [installation] for the header `Tertulia-Installation`
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
@@ -200,6 +201,10 @@ export type EncryptionHost = {
      * that of the connection
      */
     token: () => string | null;
+    /**
+     * for the header `Tertulia-Installation`
+     */
+    installation?: (() => string) | undefined;
     changed: () => void;
     /**
      * without retries

@@ -7,13 +7,16 @@ export function signedOut(): CommandError;
 export class Rest {
     /**
      * @param {import("./options.js").ClientOptions} options
-     * @param {{ connection: { token: string | null }, stoppedBy: string | null }} core
+     * @param {{ connection: { token: string | null }, stoppedBy: string | null, installation: { id: string } }} core
      */
     constructor(options: import("./options.js").ClientOptions, core: {
         connection: {
             token: string | null;
         };
         stoppedBy: string | null;
+        installation: {
+            id: string;
+        };
     });
     /** Set by a wipe, after which the app's `token` callback may return the next user's token. */
     isClosed: boolean;

@@ -66,6 +66,7 @@ export class Client extends ClientBase {
     core.encryption = options.encryption?.attach(client, {
       url: options.url,
       token: () => core.connection.token,
+      installation: () => core.installation.id,
       changed: () => core.changed(),
       request: (type, data) => core.connection.request(type, data),
       texts: core.archive?.texts,

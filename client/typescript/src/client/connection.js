@@ -19,6 +19,7 @@ import { Timers } from "./timers.js";
  * @property {(refused: string | null) => Promise<string | null>} token
  *   asked for one, with the code with which the last one was refused; `null` where there is none any more
  * @property {(token: string) => object} hello the data of the hello
+ * @property {{ id: string, end(): void }} [installation]
  * @property {(welcome: Welcome) => string | null} welcome returns why it is not for us, where it is not
  * @property {(type: string, data: any) => void} push
  * @property {(state: ConnectionState) => void} state
@@ -235,7 +236,11 @@ export class Connection {
     const token = await this.#askToken();
     if (this.#stopped || generation !== this.#generation) return;
     if (token === undefined) return this.#lost();
-    if (token === null) return this.#stopFor("signed_out");
+    if (token === null) {
+      // The app has taken the refusal for a sign-out.
+      if (this.#refused === "unauthorized") this.#parts.installation?.end();
+      return this.#stopFor("signed_out");
+    }
     this.#token = token;
     this.#connect(token);
   }
@@ -307,8 +312,9 @@ export class Connection {
     });
   }
 
-  #hello(/** @type {string} */ token) {
-    const data = this.#parts.hello(token);
+  #hello(/** @type {string} */ token, hasInstallation = true) {
+    const installation = hasInstallation ? this.#parts.installation?.id : undefined;
+    const data = { ...this.#parts.hello(token), installation };
     /** @type {Promise<Welcome>} */
     const welcome = new Promise((resolve, reject) => this.#write({ type: "hello", data, resolve, reject }));
     const generation = this.#generation;
@@ -316,6 +322,8 @@ export class Connection {
       (welcome) => this.#welcomed(welcome),
       (/** @type {CommandError} */ error) => {
         if (generation !== this.#generation || this.#stopped || error.code === "lost") return;
+        // A server of 0.6.0 does not know the field.
+        if (installation && error.code === "bad_request") return this.#hello(token, false);
         if (!this.#isRefused(error.code)) this.#lost(undefined, error.retryAfterMs);
       },
     );
@@ -384,6 +392,10 @@ export class Connection {
   #envelope(/** @type {Envelope} */ { id, type, data, error }) {
     if (type === "goaway") return this.#leave(data?.retry_after_ms ?? GOAWAY_MS);
     if (error?.moderation?.kind === "banned") this.#ban = error.moderation;
+    if (error?.installation_ended) {
+      this.#parts.installation?.end();
+      return this.#stopFor("unauthorized");
+    }
     if (id === undefined || id === null) return this.#told(type, data, error);
     const command = this.#waiting.get(id);
     if (!command) return;

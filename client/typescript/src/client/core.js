@@ -24,6 +24,7 @@ import { Features } from "./features.js";
 import { ADDITIONS, Groups } from "./groups.js";
 import { History } from "./history.js";
 import { Inbox } from "./inbox.js";
+import { Installation } from "./installation.js";
 import { Intake } from "./intake.js";
 import { Keeper } from "./keeper.js";
 import { checkLateVote } from "./late-votes.js";
@@ -113,12 +114,15 @@ export class Core {
     this.cacheStore = options.cache === null ? null : cacheStore;
     this.features = new Features(key, this.cacheStore);
     this.clock = new Clock(key, this.cacheStore, () => this.connection.replace());
+    /** @type {Installation} */
+    this.installation = new Installation(key, this);
     /** @type {Connection} */
     const connection = new Connection({
       url: endpointOf(options.url),
       WebSocket,
       fetch: options.fetch,
       token: async (refused) => options.token(refused),
+      installation: this.installation,
       hello: (token) => {
         const { platform, version } = options;
         return { token, client: { platform, version }, rev: this.inbox.rev };
@@ -302,6 +306,7 @@ export class Core {
   /** What an earlier life left. */
   async load() {
     for (const store of new Set(this.stores)) await store.extension?.prepare(userKey(this.userId));
+    await this.installation.load();
     await this.outbox.load();
     await this.names.load();
     await this.blocks.restore();

@@ -41,6 +41,7 @@ import { globalWebSocket } from "../environment.js";
  * @typedef {object} EncryptionHost
  * @property {string} url
  * @property {() => string | null} token that of the connection
+ * @property {() => string} [installation] for the header `Tertulia-Installation`
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite

@@ -26,7 +26,7 @@ export class Rest {
 
   /**
    * @param {import("./options.js").ClientOptions} options
-   * @param {{ connection: { token: string | null }, stoppedBy: string | null }} core
+   * @param {{ connection: { token: string | null }, stoppedBy: string | null, installation: { id: string } }} core
    */
   constructor(options, core) {
     this.#options = options;
@@ -105,7 +105,11 @@ export class Rest {
     const fetch = options.fetch ?? globalFetch();
     if (!fetch) throw lost();
     const url = `http${endpointOf(options.url).slice("ws".length, -"/v1/ws".length)}${path}`;
-    const headers = { authorization: `Bearer ${token}`, ...(init.body && { "content-type": "application/json" }) };
+    const headers = {
+      authorization: `Bearer ${token}`,
+      "tertulia-installation": this.#core.installation.id,
+      ...(init.body && { "content-type": "application/json" }),
+    };
     const response = await fetch(url, { ...init, headers });
     const text = await response.text();
     if (response.ok) return JSON.parse(text || "null");

@@ -192,7 +192,9 @@ export class Server {
     return ["error", { code: "unknown_type", message: type, retryable: false }];
   }
 
-  #hello(session, { token }) {
+  #hello(session, { token, installation }) {
+    const refusal = this.refusesInstallation?.(installation);
+    if (refusal) return ["error", { message: "refused", retryable: false, ...refusal }];
     session.user = token;
     const { rev } = this.mailbox(token);
     const limits = { ...LIMITS, temp_id_bytes: 64, commands_in_flight: 64 };

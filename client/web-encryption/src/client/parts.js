@@ -61,7 +61,7 @@ export class Parts {
     const { client, host, notices, vault } = given;
     const failed = (/** @type {unknown} */ error) => notices.failed(error);
     const token = () => (client.state === "online" || this.#isSigningOut ? host.token() : null);
-    const server = new Server({ url: host.url, token }, fetch);
+    const server = new Server({ url: host.url, token, installation: host.installation }, fetch);
     const exchange = new Exchange({ vault, server, notices, deviceName });
     const done = (/** @type {boolean} */ isKeyMissing) => {
       host.changed();

@@ -33,15 +33,18 @@ const namesDevice = (/** @type {any} */ item) => isUser(item.user_id) && isId(it
 export class Server {
   #base;
   #token;
+  #installation;
   #fetch;
 
   /**
-   * @param {{ url: string, token: () => string | null }} client `token` is `null` while there is no connection
+   * @param {{ url: string, token: () => string | null, installation?: () => string }} client `token` is `null`
+   *   while there is no connection
    * @param {typeof globalThis.fetch} fetch
    */
-  constructor({ url, token }, fetch) {
+  constructor({ url, token, installation }, fetch) {
     this.#base = `${url.replace(/^ws/i, "http").replace(/(\/v1\/ws)?\/*$/, "")}/v1/`;
     this.#token = token;
+    this.#installation = installation;
     this.#fetch = fetch;
   }
 
@@ -206,7 +209,11 @@ export class Server {
   async #ask(method, path, body) {
     const token = this.#token();
     if (token === null) throw offline();
-    const headers = { authorization: `Bearer ${token}`, ...(body && { "content-type": "application/json" }) };
+    const headers = {
+      authorization: `Bearer ${token}`,
+      ...(this.#installation && { "tertulia-installation": this.#installation() }),
+      ...(body && { "content-type": "application/json" }),
+    };
     const init = { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(REQUEST_MS) };
     const { status, ok, bytes } = await this.#exchange(this.#base + path, init, ANSWER_BYTES_MAX);
     const answer = parsed(new TextDecoder().decode(bytes)) ?? {};

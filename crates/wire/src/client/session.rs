@@ -1,7 +1,7 @@
 //! The start, limits and end of a session.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{Level, Rev, SessionId, SlotCount};
+use tertulia_shard_map::{InstallationId, Level, Rev, SessionId, SlotCount};
 
 use super::{EncryptionPolicy, Profile};
 
@@ -19,6 +19,10 @@ pub struct Hello {
     /// The `rev` that the client has synced to; omit it on first start. The reply does not depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rev: Option<Rev>,
+    /// Makes refreshed tokens without `sid` or `auth_time` one sign-in. Keep it on the device, and send it to the REST
+    /// API too, in the header `Tertulia-Installation`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub installation: Option<InstallationId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

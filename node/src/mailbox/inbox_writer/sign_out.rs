@@ -15,8 +15,12 @@ pub struct SignOutJob {
 }
 
 pub enum SignOutTarget {
-    One(SignIn),
-    All { spared: Option<SignIn>, known: Vec<SignIn> },
+    /// The known tokens of one sign-in.
+    One(Vec<SignIn>),
+    All {
+        spared: Option<SignIn>,
+        known: Vec<SignIn>,
+    },
 }
 
 impl SignOutJob {
@@ -41,14 +45,15 @@ impl SignOutJob {
     /// The answer, given what is committed. It is also right for the retry of a command that signed out its caller.
     pub(super) fn answer(&self, committed: &SignOuts) -> CallReply {
         let current = self.refuses_caller(committed);
+        let are_refused = |tokens: &[SignIn]| tokens.iter().all(|it| committed.refuses(it));
         let is_done = match &self.target {
-            SignOutTarget::One(sign_in) if !current && self.has_timeless_caller() && !committed.refuses(sign_in) => {
+            SignOutTarget::One(tokens) if !current && self.has_timeless_caller() && !are_refused(tokens) => {
                 return CallReply::Refused(Refusal::LimitReached(
                     "too many tokens without `iat` are signed out; issue tokens with `iat`".into(),
                 ));
             }
             _ if !current => true,
-            SignOutTarget::One(sign_in) => committed.refuses(sign_in),
+            SignOutTarget::One(tokens) => are_refused(tokens),
             SignOutTarget::All { spared, .. } => spared.is_none() && committed.cuts_off(Some(self.at_ms)),
         };
         let reply =
@@ -62,7 +67,7 @@ impl SignOutJob {
 
     fn apply(&self, sign_outs: &mut SignOuts) {
         match &self.target {
-            SignOutTarget::One(sign_in) => sign_outs.revoke(sign_in, self.at_ms),
+            SignOutTarget::One(tokens) => tokens.iter().for_each(|it| sign_outs.revoke(it, self.at_ms)),
             SignOutTarget::All { spared, known } => sign_outs.cut_off(self.at_ms, *spared, known),
         }
     }
@@ -75,7 +80,8 @@ mod tests {
 
     use super::*;
 
-    const OWN: SignIn = SignIn { id: SignInId::from_u128(1), began_at_ms: Some(1), renewal: Renewal::KeepsTime };
+    const OWN: SignIn =
+        SignIn { id: SignInId::from_u128(1), began_at_ms: Some(1), renewal: Renewal::KeepsTime, installation: None };
     const OTHER: SignIn = SignIn { id: SignInId::from_u128(2), ..OWN };
 
     fn run(sign_outs: &mut SignOuts, caller: SignIn, target: SignOutTarget) -> Reply {
@@ -89,7 +95,7 @@ mod tests {
     fn filling_the_sign_out_list_does_not_lock_out_a_caller_whose_token_has_no_issue_time() {
         let (mut sign_outs, caller) = (SignOuts::default(), SignIn::unknown(SignInId::from_u128(1)));
         let answers = (2..100).map(|id| {
-            let target = SignOutTarget::One(SignIn::unknown(SignInId::from_u128(id)));
+            let target = SignOutTarget::One(vec![SignIn::unknown(SignInId::from_u128(id))]);
             let job = SignOutJob { at_ms: 5, caller: Some(caller), target };
             job.decide(&mut sign_outs);
             job.answer(&sign_outs)
@@ -104,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_retry_gets_the_first_answer_although_its_caller_is_signed_out() {
-        for target in [|| SignOutTarget::One(OWN), || all_but(None)] {
+        for target in [|| SignOutTarget::One(vec![OWN]), || all_but(None)] {
             let mut sign_outs = SignOuts::default();
             for _ in 0..2 {
                 assert_eq!(run(&mut sign_outs, OWN, target()), Reply::SignedOut(SignedOut { current: true }));
@@ -115,9 +121,9 @@ mod tests {
     #[test]
     fn a_signed_out_caller_cannot_sign_out_others_or_exempt_itself() {
         let mut sign_outs = SignOuts::default();
-        run(&mut sign_outs, OWN, SignOutTarget::One(OTHER));
+        run(&mut sign_outs, OWN, SignOutTarget::One(vec![OTHER]));
         let before = sign_outs.clone();
-        for target in [all_but(Some(OTHER)), all_but(None), SignOutTarget::One(OWN)] {
+        for target in [all_but(Some(OTHER)), all_but(None), SignOutTarget::One(vec![OWN])] {
             assert_eq!(run(&mut sign_outs, OTHER, target), Reply::Error(ErrorReply::signed_out()));
             assert_eq!(sign_outs, before);
         }

@@ -146,7 +146,7 @@ pub struct MuteUntil {
 /// The device is notified of messages that none of the user's sessions acknowledges. Register at every start of the
 /// app, and whenever the token changes; the same token gives the same device. The device's previous user stops getting
 /// notifications on it, unless `shared` is set. Above 20 devices, the one registered first is removed. Signing
-/// out the token that registered a device removes the device.
+/// out the sign-in that registered a device removes the device.
 #[utoipa::path(post, path = "/v1/devices/register", tag = "Devices", request_body = DeviceRegistration,
     responses((status = 200, description = "Registered", body = Registered)))]
 pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>) -> Result<Json<Registered>, Problem> {

@@ -39,13 +39,14 @@ impl Core {
         let Some(token) = hello.token.as_deref().or(self.bearer.as_deref()) else {
             return self.refuse_hello(id, ErrorReply::new(ErrorCode::Unauthorized, "a token is required"), effects);
         };
-        let identity = match self.shared.identify(token, now.unix_ms) {
+        let mut identity = match self.shared.identify(token, now.unix_ms) {
             Ok(identity) => Box::new(identity),
             Err(TokenError::Visitor(visitor)) => return self.begin_visit(id, visitor, now, effects),
             // The client may try again until its time for `hello` is over.
             Err(error @ TokenError::KeyPending) => return self.answer(id, HELLO, Reply::Error(error.into()), effects),
             Err(error) => return self.refuse_hello(id, error.into(), effects),
         };
+        identity.install(hello.installation, self.shared.routes.level());
         let (user, name, team) = (identity.user, identity.name.clone(), identity.team.clone());
         if let Phase::AwaitHello { user: Some(first), .. } = self.phase
             && first != user
@@ -120,7 +121,14 @@ impl Core {
                 return self.refuse_hello(hello, disabled(), effects);
             }
             Outcome::Answered(CallReply::Attach(attached)) if attached.profile.has_signed_out(&identity.sign_in) => {
-                return self.refuse_hello(hello, ErrorReply::signed_out(), effects);
+                let fields = attached.profile.fields.get();
+                let installation_ended =
+                    fields.is_some_and(|it| it.sign_outs.has_ended_installation(&identity.sign_in));
+                return self.refuse_hello(
+                    hello,
+                    ErrorReply { installation_ended, ..ErrorReply::signed_out() },
+                    effects,
+                );
             }
             Outcome::Failed(Failure::Refused(Refusal::NotAllowed(_))) => {
                 return self.refuse_hello(hello, disabled(), effects);

@@ -68,7 +68,11 @@ impl Core {
         let ticket = self.ticket();
         let Phase::Active { identity, renewals, .. } = &mut self.phase else { return };
         let renewals = renewals.get_or_insert_with(|| Box::new(Renewals::new(now.instant)));
-        let verify = |()| self.shared.identify(token, now.unix_ms).map_err(ErrorReply::from);
+        let verify = |()| {
+            let mut next = self.shared.identify(token, now.unix_ms)?;
+            next.follow(identity, self.shared.routes.level());
+            Ok(next)
+        };
         let result = match renewals.admit(now.instant).and_then(verify) {
             Ok(next) if next.user != identity.user => Err(another_user()),
             Ok(next) if next.team != identity.team => {

@@ -1,18 +1,25 @@
 //! Signing out holds on every router, without Redis, and through a take-over, a move and a restart of everything.
 
-use std::{assert_matches, time::Duration};
+use std::{
+    assert_matches,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use serde_json::{Value, json};
-use tertulia_client::{ClientError, Options, Stage};
+use tertulia_client::{
+    ClientError, ClientEvent, Connection, DevicePlatform, DeviceRegistration, Options, PushStatus, Stage, StopReason,
+};
+use tertulia_shard_map::InstallationId;
 use tertulia_test_support::{
-    Client, Cluster, Login, Member,
+    Client, Cluster, DEADLINE, Login, Member,
     actor::{Actor, Transport},
     becomes,
     client::{Closed, hello},
     eventually,
 };
 use tertulia_wire::client::{
-    Command, ErrorCode, Format, ListSessions, ListedSession, Reply, SignOut, SignOutScope, SignedOut,
+    Command, ErrorCode, Format, Hello, ListSessions, ListedSession, Reply, SignOut, SignOutScope, SignedOut,
 };
 use tokio::time::sleep;
 
@@ -174,7 +181,7 @@ async fn the_rust_client_signs_out_another_device_and_then_itself() {
 async fn the_rust_client_renews_its_token_without_reconnecting() {
     let cluster = Cluster::builder().nodes(1).stores(1).long_timeouts().start().await;
     // Without `iat`, a session is listed with the time at which it connected.
-    let next = cluster.login_with_claims("ana", json!({ "iat": null })).await;
+    let next = cluster.login_with_claims("ana", json!({ "iat": null, "sid": "next" })).await;
     let first = cluster.login_with_claims("ana", json!({ "iat": null, "exp": now_ms() / 1000 + 10 })).await;
     let options = Options::new(cluster.folder().join("ana.db"), first.user, vec![cluster.ws_url(1)]);
     let tokens = move |renew: bool| Some(if renew { next.token.clone() } else { first.token.clone() });
@@ -184,5 +191,73 @@ async fn the_rust_client_renews_its_token_without_reconnecting() {
     let before = eventually("the client to be online", async || own()).await;
     let after = eventually("the new token", async || own().filter(|it| it.sign_in_id != before.sign_in_id)).await;
     assert_eq!(after.since_ms, before.since_ms);
+    cluster.assert_no_errors();
+}
+
+async fn devices(cluster: &Cluster, login: &Login) -> usize {
+    ask(cluster, 1, &login.token, "/v1/devices", None).await.1["devices"].as_array().unwrap().len()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_phone_whose_tokens_have_nothing_in_common_is_listed_once_and_stays_signed_out() {
+    let builder = Cluster::builder().nodes(1).stores(1).set("auth.api_keys.test", API_KEY_HASH);
+    let cluster = builder.long_timeouts().start().await;
+    let mut logins = Vec::new();
+    for number in 0..5 {
+        logins.push(cluster.login_with_claims("ana", json!({ "jti": number })).await);
+    }
+    let laptop = logins.pop().unwrap();
+    // The app makes a new token whenever it is asked.
+    let tokens = Arc::new(Mutex::new(logins.clone().into_iter()));
+    let open = || {
+        let options = Options::new(cluster.folder().join("ana.db"), laptop.user, vec![cluster.ws_url(1)]);
+        let tokens = tokens.clone();
+        let next = move |_: bool| tokens.lock().unwrap().next().map(|it| it.token);
+        let phone = tertulia_client::Client::open(options, next).unwrap();
+        phone.set_stage(Stage::Foreground);
+        phone
+    };
+    let phone = open();
+    phone.register_device(&DeviceRegistration::new(DevicePlatform::Ios, "ab".repeat(32), "1.0")).unwrap();
+    becomes("the registration", PushStatus::Registered, async || phone.push_status().unwrap()).await;
+    phone.close();
+    let phone = open();
+    let list = eventually("the phone to be online", async || phone.sessions().ok()).await;
+    assert_eq!(list.len(), 1, "{list:?}");
+
+    let mut changes = phone.changes();
+    sign_out_as_app(&cluster, &laptop, json!({ "sign_in_id": list[0].sign_in_id })).await;
+    let stopped = ClientEvent::Connection(Connection::Stopped(StopReason::SignedOut));
+    while changes.next_within(DEADLINE).unwrap().expect("the phone stops") != stopped {}
+    assert_eq!(devices(&cluster, &laptop).await, 0);
+    sleep(PROMISED).await;
+    check(&cluster, "without the installation", &[&laptop], &[&logins[0], &logins[1]]).await;
+    let other = Hello { installation: Some(InstallationId::from_u128(7)), ..hello(&logins[1].token) };
+    let reply = Client::connect(&cluster.ws_url(1), Format::Json).await.call(Command::Hello(other)).await;
+    assert_matches!(reply, Reply::Error(error) if error.code == ErrorCode::Unauthorized);
+
+    phone.close();
+    let phone = open();
+    eventually("the next sign-in", async || phone.sessions().ok()).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_renewal_carries_the_registration_of_a_client_that_names_no_installation() {
+    let builder = Cluster::builder().nodes(1).stores(1).routers(1).set("auth.api_keys.test", API_KEY_HASH);
+    let cluster = builder.long_timeouts().start().await;
+    let login = async |jti: &str| cluster.login_with_claims("ana", json!({ "jti": jti })).await;
+    let (first, next, laptop) = (login("first").await, login("next").await, login("laptop").await);
+    let mut phone = Client::connect(&cluster.ws_url(1), Format::Json).await;
+    phone.hello(hello(&first.token)).await;
+    let device = json!({ "token": "phone", "platform": "android", "app_version": "1" });
+    assert_eq!(ask(&cluster, 1, &first.token, "/v1/devices/register", Some(device)).await.0, 200);
+    let renew = serde_json::from_value(json!({ "token": next.token })).unwrap();
+    assert_matches!(phone.call(Command::Renew(renew)).await, Reply::Renewed(_));
+    assert_eq!(listed(&cluster, &first).await.len(), 1);
+
+    let this = Some(json!({ "scope": "this" }));
+    assert_eq!(ask(&cluster, 1, &next.token, "/v1/session/sign_out", this).await.0, 200);
+    assert_eq!(devices(&cluster, &laptop).await, 0);
     cluster.assert_no_errors();
 }

@@ -48,7 +48,12 @@ fn a_sanction_matches_its_golden_bytes_and_round_trips() {
 
 #[test]
 fn sign_outs_match_their_golden_bytes() {
-    let sign_in = |id, at_ms, renewal| SignIn { id: SignInId::from_u128(id), began_at_ms: Some(at_ms), renewal };
+    let sign_in = |id, at_ms, renewal| SignIn {
+        id: SignInId::from_u128(id),
+        began_at_ms: Some(at_ms),
+        renewal,
+        installation: None,
+    };
     let mut sign_outs = SignOuts::default();
     sign_outs.cut_off(
         5,

@@ -34,8 +34,14 @@ prop_compose! {
 }
 
 fn a_command() -> impl Strategy<Value = Command> {
-    let hello = (option::of(text()), text(), text(), option::of(any::<u64>().prop_map(Rev::new)))
-        .prop_map(|(token, platform, version, rev)| Hello { token, client: ClientInfo { platform, version }, rev });
+    let hello = (option::of(text()), text(), text(), option::of(any::<u64>().prop_map(Rev::new))).prop_map(
+        |(token, platform, version, rev)| Hello {
+            token,
+            client: ClientInfo { platform, version },
+            rev,
+            installation: None,
+        },
+    );
     let history = (conversation(), option::of(seq()), option::of(seq()), option::of(any::<u32>())).prop_map(
         |(conversation_id, after_seq, before_seq, limit)| HistoryQuery {
             conversation_id,

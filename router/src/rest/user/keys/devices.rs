@@ -214,7 +214,7 @@ pub async fn put_key_device(
     responses((status = 200, description = "The devices", body = OwnKeyDevices)))]
 pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Problem> {
     let records = user.ask().key_devices(&[user.id()]).await?;
-    let mut devices = Vec::from_iter(records.into_iter().map(|it| OwnKeyDevice::new(it, user.identity.sign_in.id)));
+    let mut devices = Vec::from_iter(records.into_iter().map(|it| OwnKeyDevice::new(it, &user.identity.sign_in)));
     devices.retain(|it| !it.device_id.is_recovery());
     devices.sort_unstable_by_key(|it| it.device_id);
     Ok(Json(OwnKeyDevices { devices }))
@@ -337,11 +337,11 @@ impl From<OneTimeKey> for SignedKey {
 }
 
 impl OwnKeyDevice {
-    fn new(record: KeyDeviceRecord, caller: SignInId) -> Self {
+    fn new(record: KeyDeviceRecord, caller: &SignIn) -> Self {
         let KeyDeviceRecord { address, name, identity_key, signing_key, signature, one_time_keys, details } = record;
         let sign_in = details.value().sign_in.map(|it| KeyDeviceSignIn {
-            sign_in_id: it.id,
-            current: it.id == caller,
+            sign_in_id: it.listed_id(),
+            current: it.is_same(caller),
             refresh_passes: matches!(it.renewal, Renewal::KeepsNothing { .. }),
         });
         Self { device_id: address.device, name, identity_key, signing_key, signature, one_time_keys, sign_in }

@@ -151,7 +151,7 @@ impl Fixture {
 }
 
 fn hello(token: Option<String>) -> Hello {
-    Hello { token, client: ClientInfo { platform: "test".into(), version: "1".into() }, rev: None }
+    Hello { token, client: ClientInfo { platform: "test".into(), version: "1".into() }, rev: None, installation: None }
 }
 
 fn attached(change: impl FnOnce(&mut ProfileRecord)) -> Outcome {

@@ -1,0 +1,3 @@
+-- Names this sign-in to the server, across refreshed tokens.
+ALTER TABLE sync_state ADD COLUMN installation BLOB;
+UPDATE sync_state SET installation = randomblob(16);
