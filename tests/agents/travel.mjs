@@ -21,9 +21,10 @@ export class AgentProcess {
   #child;
   #pending = new Map();
 
-  constructor(kind, provider) {
+  constructor(kind, provider, variables = {}) {
     const [program, file] = COMMANDS[kind];
-    const env = { ...process.env, PYTHONPATH: join(ROOT, "backend/python/src"), PYTHONDONTWRITEBYTECODE: "1" };
+    const python = { PYTHONPATH: join(ROOT, "backend/python/src"), PYTHONDONTWRITEBYTECODE: "1" };
+    const env = { ...process.env, ...python, ...variables };
     this.#start = () =>
       spawn(program, [file, provider.url, kind], { cwd: import.meta.dirname, env, stdio: ["pipe", "pipe", "inherit"] });
   }

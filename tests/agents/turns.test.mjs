@@ -86,6 +86,15 @@ for (const kind of KINDS) {
       assert.doesNotMatch(JSON.stringify(record.prompts.at(-1)), /canary/);
     });
 
+    test("a new API key keeps the memory", async (t) => {
+      const { say, ask, record } = await start(t);
+      await say("search TP1");
+      const next = new AgentProcess(kind, provider, { TERTULIA_API_KEY: "tertulia_next" });
+      t.after(() => next.kill());
+      await next.handle(await ask("hello"));
+      assert.match(JSON.stringify(record.prompts.at(-1)), new RegExp(`${CANARIES.reasoning}.*hello`));
+    });
+
     test("a second message replaces the running answer, and only one request can be approved", async (t) => {
       const { ask, handle, decide, statuses, record, rows } = await start(t);
       const reply = hold(record, "beforeReply");

@@ -199,6 +199,7 @@ impl NodeService {
                 self.read_at(self.of_user(user), call::Schedule { user, conversation }, trace, reply, schedule::list)
             }
             Call::StoreUserTexts { slot, texts, blocker } => self.store_texts(slot, texts, blocker, reply),
+            Call::CreateMemorySecret => self.create_memory_secret(reply),
             Call::UserTexts { slot, users } => {
                 let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.external_ids(&users).await };
                 self.read_users(

@@ -22,6 +22,14 @@ impl NodeService {
         });
     }
 
+    pub(super) fn create_memory_secret(&self, reply: Responder) {
+        let app = UserId::from_u128(0);
+        let secret = format!("{:032x}{:032x}", rand::random::<u128>(), rand::random::<u128>());
+        pass(self.of_user(app), reply, |slot, at, reply| {
+            self.shared.external_ids.write(slot, at, vec![(app, secret)], reply)
+        });
+    }
+
     fn of_all(&self, slot: Slot, users: &[UserId]) -> Served {
         let slots = self.shared.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
         if !(1..=EXTERNAL_IDS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {

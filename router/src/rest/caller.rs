@@ -156,6 +156,10 @@ impl AsApp {
         self.pending_audit.act().as_ref().map(|act| act.actor.to_string()).unwrap_or_default()
     }
 
+    pub async fn memory_secret(&self, agent: UserId) -> Result<Option<String>, Problem> {
+        self.api.memory_secret.of_agent(&self.ask(), agent).await
+    }
+
     pub fn moderation(&self) -> &Screener {
         &self.api.shared.moderation
     }

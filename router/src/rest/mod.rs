@@ -23,6 +23,7 @@ mod frequent;
 mod json;
 mod keys;
 mod limits;
+mod memory_secret;
 mod params;
 mod problem;
 mod reference;
@@ -83,6 +84,7 @@ pub struct Api {
     auditor: Auditor,
     admission: Admission,
     sign_ins: Arc<SignIns>,
+    memory_secret: Arc<memory_secret::MemorySecret>,
     recent_uses: Arc<frequent::RecentUses>,
 }
 
@@ -96,6 +98,7 @@ impl Api {
             auditor,
             admission: Admission::new(),
             sign_ins: Arc::default(),
+            memory_secret: Arc::default(),
             recent_uses: Arc::default(),
         }
     }

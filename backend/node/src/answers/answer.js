@@ -49,7 +49,7 @@ import { Run } from "./run.js";
  * @property {readonly string[]} [fileTypes] the media types of the files that the model gets
  * @property {number} [fileBytes] the size of the largest file that the model gets. Default: 5 MiB
  * @property {readonly string[]} [memorySecrets] the first secret encrypts the model's memory, and any of them can
- *   decrypt it. The API key is appended as the last secret
+ *   decrypt it. By default the cluster supplies one
  * @property {number} [deltaIntervalMs] the minimum time between two requests while an answer streams. Default: 50
  */
 /**
@@ -59,7 +59,7 @@ import { Run } from "./run.js";
  * @property {Api} live like `api`, but without retries
  * @property {string} conversationId
  * @property {string} agent
- * @property {readonly string[]} secrets
+ * @property {string[]} secrets the app's own, then the cluster's once a claim has returned it, and last the API key
  * @property {AnswerOptions} options
  */
 

@@ -99,14 +99,15 @@ export class OpenMessage {
    * @returns {Promise<schemas.WriterState>}
    */
   async flush(claim) {
-    const { live, conversationId, options } = this.#job;
+    const { live, conversationId, options, secrets } = this.#job;
     const [text, parts] = [this.text.unsent, this.parts.unsent];
     const [offset, parts_offset] = [this.text.sent.points, this.parts.sent.points];
     try {
       const turn = this.place.turn && { ...this.place.turn, ...claim };
       const body = { ...this.place, turn, claim: claim !== undefined, offset, text, parts_offset, parts };
       const path = `${conversationPath(conversationId)}/answers`;
-      const { state } = await live.call("POST", path, acting(options.as_user), body);
+      const { state, memory_secret } = await live.call("POST", path, acting(options.as_user), body);
+      if (memory_secret && !secrets.includes(memory_secret)) secrets.splice(-1, 0, memory_secret);
       this.text.confirm(text);
       this.parts.confirm(parts);
       return state;

@@ -118,7 +118,7 @@ class Tertulia(ConversationCalls):
             speaker=speaker,
             file_types=file_types,
             file_bytes=file_bytes,
-            secrets=(*memory_secrets, self._key),
+            secrets=[*memory_secrets, self._key],
             delta_interval_s=delta_interval_s,
         )
         return await answer(job, cast(Event, event))

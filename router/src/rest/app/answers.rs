@@ -24,6 +24,10 @@ use crate::{
 #[derive(Serialize, ToSchema)]
 pub struct AnswerProgress {
     state: WriterState,
+    /// In the response to a claim: a secret for the writer to encrypt what readers must not see. It is the same for all
+    /// of an agent's answers, whatever the API key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    memory_secret: Option<String>,
 }
 
 /// Write an answer
@@ -42,14 +46,17 @@ pub async fn write_answer_as_app(
     Body(write): Body<AnswerWrite>,
 ) -> Result<Json<AnswerProgress>, Problem> {
     write.validate()?;
+    let Caller { user, authority, .. } = app.caller(acting.as_user);
+    let mut memory_secret = None;
     if write.claim {
         app.require_unsanctioned(acting.as_user, conversation).await?;
+        memory_secret = app.memory_secret(user).await?;
     }
-    let (Caller { user, authority, .. }, action) = (app.caller(acting.as_user), LiveAction::Answer(write));
+    let action = LiveAction::Answer(write);
     let call = LiveCall { conversation, user, authority, origin: None, is_private: false, action };
     match app.ask().call(Key::Conversation(conversation), call).await? {
-        CallReply::Live => Ok(Json(AnswerProgress { state: WriterState::Writing })),
-        CallReply::Writer(state) => Ok(Json(AnswerProgress { state })),
+        CallReply::Live => Ok(Json(AnswerProgress { state: WriterState::Writing, memory_secret })),
+        CallReply::Writer(state) => Ok(Json(AnswerProgress { state, memory_secret })),
         _ => Err(unexpected()),
     }
 }

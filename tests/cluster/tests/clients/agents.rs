@@ -17,6 +17,9 @@ fn owner_pid(cluster: &Cluster) -> u32 {
     cluster.pid(Member::Node(owner.as_u64().unwrap() as u32))
 }
 
+/// SHA-256 of `tertulia_next`.
+const NEXT_API_KEY_HASH: &str = "9a8712846c5a390e69c99af65b962bca0197d97eceed489e86ef58b537ea2e0e";
+
 async fn run(files: &[&str], nodes: u32) -> Cluster {
     run_with(files, nodes, &[]).await
 }
@@ -27,6 +30,7 @@ async fn run_with(files: &[&str], nodes: u32, variables: &[(&str, &str)]) -> Clu
     let cluster =
         (Cluster::builder().nodes(nodes).routers(1).workers(1).stores(1).slots(4).with_bucket().long_timeouts())
             .set("auth.api_keys.test.hash", API_KEY_HASH)
+            .set("auth.api_keys.next.hash", NEXT_API_KEY_HASH)
             .set("webhooks.url", format!("http://127.0.0.1:{webhook_port}/webhook"))
             .set("webhooks.events", "message.created,message.edited")
             .set("webhooks.secret", WEBHOOK_SECRET)

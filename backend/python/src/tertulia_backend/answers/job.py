@@ -96,7 +96,8 @@ class Job:
     speaker: Speaker | None
     file_types: Sequence[str]
     file_bytes: int
-    secrets: Sequence[str] = field(repr=False)
+    # The app's own, then the cluster's once a claim has returned it, and last the API key.
+    secrets: list[str] = field(repr=False)
     delta_interval_s: float
 
     @property

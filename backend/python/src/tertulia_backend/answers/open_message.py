@@ -107,6 +107,8 @@ class OpenMessage:
             self._offsets = (0, 0)
             return self.flush()
         self._offsets = (len(text), len(parts))
+        if (secret := progress.get("memory_secret")) and secret not in job.secrets:
+            job.secrets.insert(-1, secret)
         return cast(schemas.WriterState, progress["state"])
 
     def show(self, on_state: Callable[[schemas.WriterState], None]) -> None:

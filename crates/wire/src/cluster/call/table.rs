@@ -243,6 +243,10 @@ calls! {
         /// To the owner of the user's slot.
         Grant(change: Box<GrantChange>) -> CallReply::SetProfile(ProfileRecord) as "grant"
             => { from: ROUTERS, rate: None, users: [change.user] }
+        /// Stores the cluster's secret for the memory of models, unless there is one. It is kept as the text of the app's
+        /// own id, which has no other, so [`UserTexts`] reads it, and moves and backups have it.
+        CreateMemorySecret -> CallReply::StoreUserTexts as "create_memory_secret"
+            => { from: ROUTERS, level: LEVEL, rate: None, users: [] }
     }
 }
 

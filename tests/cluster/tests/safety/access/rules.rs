@@ -43,7 +43,7 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
-    Processes::Findings, Processes::Facts, Processes::Routers, Rooms::*, Grant";
+    Processes::Findings, Processes::Facts, Processes::Routers, Rooms::*, Grant, CreateMemorySecret";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Rooms::RulesFor, Rooms::Follow, WhoAdds, Personal::Conversations, Processes::Report, \
     Processes::Check, Processes::Describe, Processes::Monitor";
