@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 use tertulia_runtime::config::{IssuerConfig, Teams};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -12,8 +13,8 @@ use tertulia_wire::{
 };
 
 use super::{
-    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, purpose,
-    sign_in, token::Token, token_key::TokenKey,
+    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, PersonId, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks,
+    purpose, sign_in, token::Token, token_key::TokenKey,
 };
 
 pub(super) struct Issuer {
@@ -107,7 +108,16 @@ impl Issuer {
         };
         let expires_at_ms = expiry_ms(token, now_ms)?;
         let sign_in = sign_in::of_token(token, &self.session_claim, user, expires_at_ms, now_ms);
-        Ok(Identity { user, name, team, expires_at_ms, sign_in })
+        Ok(Identity { user, name, team, expires_at_ms, sign_in, person: self.person(token)? })
+    }
+
+    fn person(&self, token: &Token<'_>) -> Result<Option<PersonId>, TokenError> {
+        if !self.user_per_team {
+            return Ok(None);
+        }
+        let (issuer, id) = (self.issuer.as_deref(), id_in(token, &self.user_claim)?);
+        let digest = Sha256::digest(format!("{}\0{}", issuer.unwrap_or_default(), id.unwrap_or_default()));
+        Ok(digest.first_chunk().copied().map(PersonId))
     }
 
     fn user(&self, token: &Token<'_>) -> Result<UserId, TokenError> {

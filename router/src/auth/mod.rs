@@ -81,7 +81,13 @@ pub struct Identity {
     /// When the session must end, leeway included; milliseconds since 1970.
     pub expires_at_ms: i64,
     pub sign_in: SignIn,
+    /// With `user_per_team`, what the person's accounts in all teams have in common.
+    pub person: Option<PersonId>,
 }
+
+/// A hash of a token's issuer and subject.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PersonId(pub [u8; 16]);
 
 impl Identity {
     /// The time until the token's `exp`, without the leeway.

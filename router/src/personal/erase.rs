@@ -60,6 +60,7 @@ impl Attempt {
         let settings = self.erase_settings(settings).await;
         self.erase_answers(&answers).await?;
         self.delete_owned(&labels).await?;
+        self.erase_evidence_of_teams(&labels).await?;
         // This must follow the deletion of messages, because until then they can be copied into a report.
         for slot in slots {
             self.erase_rows(Key::Slot(slot), ErasedRows::OfOthers(slot)).await?;

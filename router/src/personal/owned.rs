@@ -3,12 +3,15 @@
 //! They are deleted as the back end would delete them. The sweeper then empties their events, and releases their files.
 //! A file is not deleted here, because a bot may have sent it to other people too.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::ensure;
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::ConversationId;
-use tertulia_wire::cluster::{Action, ConversationLabel, ErasedRows, removed, server_temp_id};
+use tertulia_wire::{
+    cluster::{Action, ConversationLabel, ErasedRows, removed, server_temp_id},
+    teams::team_record,
+};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -33,6 +36,18 @@ impl Attempt {
         }
         // Again, for the reports that were filed meanwhile.
         self.erase_evidence(&owned).await
+    }
+
+    /// Erases what reports have copied from the deleted conversations of closed teams. That is how a team is erased.
+    pub(super) async fn erase_evidence_of_teams(&self, labels: &[ConversationLabel]) -> anyhow::Result<()> {
+        let deleted = || labels.iter().filter(|it| it.is_deleted && !it.team.is_empty());
+        for team in deleted().map(|it| it.team.as_str()).collect::<BTreeSet<_>>() {
+            if self.context.calls.profile(team_record(team)).await?.is_some_and(|it| it.disabled) {
+                let conversations: Vec<_> = deleted().filter(|it| it.team == team).map(|it| it.conversation).collect();
+                self.erase_evidence(&conversations).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Waits until the deleted conversations have no content, also those that an earlier attempt has deleted.

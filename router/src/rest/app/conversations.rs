@@ -2,8 +2,12 @@
 
 use axum::http::StatusCode;
 use tertulia_shard_map::{ConversationId, UserId, derived_group_id, reserved_group_id};
-use tertulia_wire::client::{
-    Ack, Command, ConversationInfo, ConversationQuery, CreateConversation, MemberPage, MembersChange, MembersQuery,
+use tertulia_wire::{
+    client::{
+        Ack, Command, ConversationInfo, ConversationQuery, CreateConversation, ErrorCode, MemberPage, MembersChange,
+        MembersQuery,
+    },
+    teams::team_record,
 };
 
 use super::followers::Grantees;
@@ -14,6 +18,9 @@ use crate::rest::{
     extract::{Body, Path, Query},
     params::{ActingOnceParams, ActingParams, ConversationPath, MemberPath, MembersParams},
 };
+
+/// How often a team can return and get a new group for the same `temp_id`.
+const RETURNS_MAX: u32 = 64;
 
 /// Create a group
 ///
@@ -42,14 +49,32 @@ async fn reserved_id(
     let (ask, team) = (app.ask(), create.settings.as_ref().and_then(|it| it.team.as_deref()));
     let label = |id| ask.routes.label(id, ask.deadline, ask.trace);
     let usual = derived_group_id(creator, &create.temp_id);
-    // A group that got its team later has an id without it. Repeating its creation is then a conflict, and makes no second group.
-    if let Some(team) = team
-        && label(reserved_group_id(creator, team, &create.temp_id)).await?.is_none()
-    {
-        for id in [usual, reserved_group_id(creator, "", &create.temp_id)] {
-            if label(id).await?.is_some_and(|it| it.created_by == creator && it.team == team && !it.is_deleted) {
-                return Ok(Some(id));
+    if let Some(team) = team {
+        match label(reserved_group_id(creator, team, &create.temp_id)).await? {
+            // A group that got its team later has an id without it. Repeating its creation is then a conflict, and makes
+            // no second group.
+            None => {
+                for id in [usual, reserved_group_id(creator, "", &create.temp_id)] {
+                    if label(id).await?.is_some_and(|it| it.created_by == creator && it.team == team && !it.is_deleted)
+                    {
+                        return Ok(Some(id));
+                    }
+                }
             }
+            // Only a team that was closed can have been erased. In any other, this may be a late retry.
+            Some(first) if first.is_deleted && ask.profile(team_record(team)).await?.is_some() => {
+                for number in 1..=RETURNS_MAX {
+                    let id = reserved_group_id(creator, team, &format!("{}\0{number}", create.temp_id));
+                    if label(id).await?.is_none_or(|it| !it.is_deleted) {
+                        return Ok(Some(id));
+                    }
+                }
+                return Err(Problem::new(
+                    ErrorCode::Conflict,
+                    "too many groups with this `temp_id` were deleted; use another",
+                ));
+            }
+            Some(_) => {}
         }
     }
     let has_teams = app.moderation().conversations().teams.are_on();

@@ -162,7 +162,9 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
         if shared {
             device_owners.share(device_id, user.id()).await.map_err(owner_not_recorded)?;
         } else {
-            for other in device_owners.take(device_id, user.id()).await.map_err(owner_not_recorded)? {
+            for other in
+                device_owners.take(device_id, user.id(), user.identity.person).await.map_err(owner_not_recorded)?
+            {
                 // If this fails, a worker removes the device before it would notify it.
                 let _ = user.ask().take_device(other, device_id).await;
             }
@@ -193,15 +195,22 @@ pub async fn devices_of(ask: &ClusterAccess<'_>, user: UserId) -> Result<DeviceL
 
 /// Remove a device
 ///
-/// Stops notifications to the device. Call this at sign-out.
+/// Stops notifications to the device, with `user_per_team` also those of the person's other accounts. Call this at
+/// sign-out.
 #[utoipa::path(delete, path = "/v1/devices/{device_id}", tag = "Devices", params(DevicePath),
     responses((status = 204, description = "Removed, or it did not exist")))]
 pub async fn remove_device(user: AsUser, Path(path): Path<DevicePath>) -> Result<StatusCode, Problem> {
     match change(&user, DeviceWork::Remove(path.device_id)).await {
-        Ok(_) => Ok(StatusCode::NO_CONTENT),
-        Err(problem) if problem.code() == ErrorCode::NotFound => Ok(StatusCode::NO_CONTENT),
-        Err(problem) => Err(problem),
+        Err(problem) if problem.code() != ErrorCode::NotFound => return Err(problem),
+        _ => {}
     }
+    if let Some(device_owners) = user.device_owners() {
+        let accounts = device_owners.accounts_of(path.device_id, user.identity.person).await;
+        for other in accounts.map_err(owner_not_recorded)?.into_iter().filter(|it| *it != user.id()) {
+            user.ask().take_device(other, path.device_id).await?;
+        }
+    }
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Get notification preferences

@@ -1,6 +1,7 @@
 //! Teams: `docs/build/teams.md`. `tests/model` checks that nothing crosses their edge.
 
 mod guests;
+mod leaving;
 mod strict;
 
 use std::assert_matches;
