@@ -18,6 +18,7 @@ import { World, newTempId } from "./world.mjs";
 const STATED = readFileSync(new URL("../../cluster.toml", import.meta.url), "utf8");
 /** A refusal that asks for a longer wait is one of a daily limit. */
 const MINUTE_MS = 60_000;
+const ARE_USERS_APART = HAS_TEAMS || IS_CLOSED;
 /** A real user's busiest day, which no limit may stop. */
 const NEEDED = { people: 1000, uploads: 200, bytes: 1024 ** 3 };
 
@@ -72,7 +73,10 @@ async function patiently({ model, network }, way, data) {
   }
 }
 
-/** Each way to reach new people: how many one request can name, and its data. */
+/**
+ * Each way to reach new people or to store their ids: how many one request can name, and its data.
+ * A claim of keys and a message to a device need the device's id, which only a query gives.
+ */
 const approaches = (conversation_id) => [
   { way: "conversation:create", most: 999, data: (user_ids) => ({ temp_id: newTempId(), name: "Watches", user_ids }) },
   {
@@ -82,13 +86,10 @@ const approaches = (conversation_id) => [
   },
   { way: "conversation:add", most: 999, data: (user_ids) => ({ conversation_id, temp_id: newTempId(), user_ids }) },
   { way: "POST ~/members", most: 999, data: (user_ids) => ({ conversation_id, temp_id: newTempId(), user_ids }) },
+  { way: "conversation:ban", most: 999, data: (user_ids) => ({ conversation_id, temp_id: newTempId(), user_ids }) },
+  { way: "POST ~/bans", most: 999, data: (user_ids) => ({ conversation_id, temp_id: newTempId(), user_ids }) },
   { way: "POST /v1/keys/query", most: 100, data: (user_ids) => ({ user_ids }) },
   { way: "POST /v1/keys/device-ids", most: 500, data: (user_ids) => ({ user_ids }) },
-  {
-    way: "POST /v1/keys/claim",
-    most: 100,
-    data: (ids) => ({ devices: ids.map((user_id) => ({ user_id, device_id: newUlid() })) }),
-  },
   { way: "dm:send", most: 1, data: ([to]) => ({ to, temp_id: newTempId(), content: "Watches" }) },
   { way: "POST /v1/users/{to}/messages", most: 1, data: ([to]) => ({ to, temp_id: newTempId(), content: "Watches" }) },
 ];
@@ -106,24 +107,19 @@ async function peopleOfADay(world) {
     world.note(`Eve: ${way} with ${count} new ids → ${answer.error?.code ?? "ok"}`);
     assert(!isLimited(answer) || named + count > NEEDED.people, "the daily limit of people stops a real user");
     named += count;
-    // Where users are kept apart, an accepted request reaches only those who become members.
-    const members = answer.data?.message?.members?.filter((it) => it.user_id !== model.eve.id).length ?? 0;
-    if (answer.data)
-      reached += HAS_TEAMS || IS_CLOSED ? members + Number(Boolean(answer.data.message?.content)) : count;
+    // An add stores the ids even if it leaves everybody out. Where users are kept apart, a query ignores strangers.
+    const hasEffect = /add|members/.test(way) ? !isLimited(answer) : answer.data;
+    if (hasEffect && !(ARE_USERS_APART && way.includes("/keys/"))) reached += count;
     assert(reached <= limit, `Eve has reached ${reached} new people in a day`);
   };
   while (named < 3 * limit) {
     const way = random.pick(ways);
-    await approach(way, 1 + random.below(way.most));
+    await approach(way, Math.min(way.most, 2 + random.below(way.most)));
   }
-  // Small requests use up the rest, so that a way that is not counted exceeds the limit.
-  const queries = ways.find((it) => it.way === "POST /v1/keys/query");
-  while (!HAS_TEAMS && !IS_CLOSED && reached < limit) {
-    const before = reached;
-    await approach(queries, Math.min(100, limit - reached));
-    if (reached === before) break;
-  }
-  for (const way of ways) await approach(way, way.most);
+  // Use up the rest, so that any way that is not counted exceeds the limit.
+  const ban = ways.find((it) => it.way === "conversation:ban");
+  for (let count = 512; count > 1; count /= 2) await approach(ban, count);
+  for (const way of [...ways, ...ways]) await approach(way, way.most);
 }
 
 /** She announces files of one size until a daily limit stops her. */

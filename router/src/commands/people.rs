@@ -21,6 +21,13 @@ pub(super) const fn concerns_bans(append: &Append) -> bool {
 impl Steps<'_> {
     /// Sends an append, with its people if the owner needs them.
     pub async fn append(&self, mut append: Append) -> Result<Appended, Failure> {
+        // Each ban is a row, also for an invented id. A single one is not counted, so that an admin can always ban.
+        if let Action::Ban { users } = &append.action
+            && users.len() > 1
+            && append.authority == Authority::Member
+        {
+            self.limits.admit_people(append.sender, Some(append.conversation), users).await?;
+        }
         if concerns_bans(&append)
             && (matches!(append.action, Action::Ban { .. }) || self.has_bans(append.conversation).await?)
         {
