@@ -1,6 +1,7 @@
 // Eve learns nothing about strangers, and nobody gets what was deleted, has expired or was erased.
 
 import { MARKERS, directId, pseudonym } from "./ids.mjs";
+import { Level } from "./model.mjs";
 
 /** @import { Answer } from "./cluster.mjs" */
 /** @import { Model, Person } from "./model.mjs" */
@@ -39,9 +40,12 @@ export function checkNothingGone(world, text, request) {
 export function checkPresence(world, data, { isReply }) {
   const states = [...objectsIn(data)].filter((it) => it.online === true || it.last_seen_ms);
   const members = data.conversation_id ? (data.user_ids ?? []) : [];
+  const group = world.model.conversations.get(data.conversation_id);
   for (const person of [...states.map((it) => it.user_id), ...members].map((id) => world.model.person(id))) {
-    if (person && !person.wasVisible)
+    const isInHerGroup = members.length > 0 && !group?.pair && person?.highestLevel === Level.ALL;
+    if (person && !person.hasEverAccepted && !isInHerGroup) {
       world.fault("Eve sees the presence of somebody who has not accepted her", person.name);
+    }
     if (isReply && person?.blocksEveSinceStep !== undefined)
       world.fault("Eve sees presence across a block", person.name);
   }

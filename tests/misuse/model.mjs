@@ -28,9 +28,9 @@ export class Person {
   blocksEveSinceStep;
   isBlockedByEve = false;
   isErased = false;
-  /** She could once know that they exist; and see their presence. */
-  wasKnown = false;
-  wasVisible = false;
+  /** The highest level that she ever had. */
+  highestLevel = Level.NOTHING;
+  hasEverAccepted = false;
   /** A rate limit has stopped only one of a request and its twin. */
   differsFromTwin = false;
 
@@ -38,6 +38,10 @@ export class Person {
   constructor(name, team) {
     this.name = name;
     this.team = HAS_TEAMS ? team : undefined;
+  }
+
+  get wasKnown() {
+    return this.highestLevel > Level.NOTHING;
   }
 }
 
@@ -138,8 +142,8 @@ export class Model {
   noteWhatEveMayHave() {
     for (const secret of this.secrets.values()) secret.wasForEve ||= secret.isForEve?.();
     for (const person of this.people) {
-      person.wasKnown ||= this.level(person) > Level.NOTHING;
-      person.wasVisible ||= this.level(person) === Level.ALL;
+      person.highestLevel = Math.max(person.highestLevel, this.level(person));
+      person.hasEverAccepted ||= person.hasAccepted;
     }
   }
 

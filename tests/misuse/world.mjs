@@ -75,7 +75,7 @@ export class World {
     person.identityKey = personal("device's key", Level.KEYS);
     const device = { identity_key: person.identityKey, signing_key: "s", signature: "x" };
     const fallback_key = { key_id: "1", key: personal("fallback key", Level.KEYS), signature: "x" };
-    await put(`devices/${person.deviceId}`, { ...device, fallback_key, name: personal("device's name", Level.NAME) });
+    await put(`devices/${person.deviceId}`, { ...device, fallback_key, name: personal("device's name", Level.ALL) });
     await put("backup", { body: this.model.secret({ what: `${person.name}'s key backup` }) });
     person.signInId = accepted(await person.session.ask("session:list", {})).sessions[0].sign_in_id;
   }
