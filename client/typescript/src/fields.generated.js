@@ -42,7 +42,7 @@ export const defaultSettings = () => ({
   writers_follow: false,
   mentioned_follow: false,
   belongs_to: "00000000000000000000000000",
-  reactions: "emoji",
+  reactions: "unset",
   reaction_list: [],
   teamless: false,
   spans_teams: false,

@@ -67,6 +67,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
             receivers,
             ("cluster.level_max", cluster.level_max.map_or_else(|| "not set".to_owned(), |it| it.to_string())),
             ("conversations.encryption", conversations.encryption.as_str().to_owned()),
+            ("conversations.text_reactions", conversations.text_reactions.to_string()),
             ("push.enabled", config.push.enabled.to_string()),
             ("retention.days", retention.days.to_string()),
             ("retention.messages", retention.messages.to_string()),

@@ -13,10 +13,12 @@ use unicode_segmentation::UnicodeSegmentation as _;
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum AllowedReactions {
+    /// One emoji, or any text if the cluster has `conversations.text_reactions`.
+    #[default]
+    Unset,
     /// Any text.
     Any,
     /// One emoji.
-    #[default]
     Emoji,
     /// Those in `reaction_list`.
     Listed,
@@ -26,7 +28,7 @@ impl AllowedReactions {
     pub fn include(self, emoji: &str, list: &[String]) -> bool {
         match self {
             Self::Any => true,
-            Self::Emoji => is_emoji(emoji),
+            Self::Unset | Self::Emoji => is_emoji(emoji),
             Self::Listed => list.iter().any(|it| shape(it).eq(shape(emoji))),
         }
     }

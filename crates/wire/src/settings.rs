@@ -157,9 +157,10 @@ settings! {
     /// it. An id of 26 zeros means nobody.
     #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
     belongs_to: UserId = NOBODY, omitted if "is_nobody";
-    /// The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone.
+    /// The reactions that users may add: one `emoji`, those `listed`, or `any` text, which only the back end or the cluster
+    /// allows. It leaves existing ones alone.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
-    reactions: AllowedReactions = AllowedReactions::Emoji;
+    reactions: AllowedReactions = AllowedReactions::Unset, omitted if "is_default";
     /// Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off.
     #[set(groups: Admins, direct: BackEnd, scope: Conversations)]
     reaction_list: Vec<String> = Vec::new(), checked by check_reactions,

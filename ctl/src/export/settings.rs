@@ -113,6 +113,6 @@ mod tests {
     fn a_setting_that_returns_to_its_default_is_written() {
         let before = serde_json::from_str(r#"{"reactions": "listed", "reaction_list": ["+1"]}"#).unwrap();
         let change = difference(&before, &ConversationSettings::default(), |_| true).unwrap();
-        assert_eq!(serde_json::to_string(&change).unwrap(), r#"{"reactions":"any","reaction_list":[]}"#);
+        assert_eq!(serde_json::to_string(&change).unwrap(), r#"{"reactions":"unset","reaction_list":[]}"#);
     }
 }

@@ -60,6 +60,7 @@ async fn index_empties(cluster: &Cluster, store: u32) {
 #[tokio::test]
 async fn search_matches_parts_of_words_in_any_script_and_drops_deleted_text_and_unused_indexes() {
     let cluster = Cluster::builder()
+        .set("search.people", false)
         .nodes(1)
         .routers(1)
         .stores(1)

@@ -28,7 +28,8 @@ const CLOSED: Variant = ("closed", &[("conversations.users_open_direct", "false"
 const WITHOUT_REDIS: Variant = ("defaults", &[("redis.url", "none")]);
 
 async fn run((variant, settings): Variant, waits: Settings, arguments: &str) {
-    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts().with_bucket();
+    let builder =
+        Cluster::builder().with_default_privacy().nodes(1).routers(1).stores(1).slots(4).long_timeouts().with_bucket();
     let app = [("auth.issuers.app.secret", TOKEN_SECRET), ("auth.api_keys.app", API_KEY_HASH)];
     let builder =
         app.iter().chain(settings).chain(waits).fold(builder, |builder, (key, value)| builder.set(key, value));

@@ -39,8 +39,7 @@ impl Model {
         self.refuse_if(new.is_empty() && highest.is_none(), "no_change");
         self.refuse_if(own < Role::Owner && highest > Some(Role::Member), "forbidden");
         self.chats.get_mut(&chat)?.bans.extend(new.into_iter().map(|user| (*user, lifted_by)));
-        let possible_owners = self.possible_owners();
-        self.chats.get_mut(&chat).map(|group| group.part(&people, &possible_owners))
+        self.depart(actor, chat, &people)
     }
 
     pub(super) fn unban(&mut self, actor: Actor, chat: Chat, user: User) -> Option<()> {

@@ -77,8 +77,31 @@ impl Model {
         let new: Vec<User> = users.iter().copied().filter(|user| self.member(chat, *user).is_none()).collect();
         let mut willing = self.willing(actor, self.chats[&chat].settings.team, &new)?;
         willing.retain(|user| !self.is_banned(chat, *user));
+        for user in willing.clone().into_iter().filter(|_| !actor.is_backend) {
+            let has_left = self.departure(chat, user)?.is_some_and(|(_, by)| by == user);
+            willing.retain(|it| *it != user || !has_left);
+        }
         self.refuse_if(willing.is_empty(), if new.is_empty() { "no_change" } else { "forbidden" });
         self.admit(chat, &willing)
+    }
+
+    /// The manual does not say what following a room, an erasure or a merge does to an earlier departure.
+    fn departure(&self, chat: Chat, user: User) -> Option<Option<(No, User)>> {
+        let (group, account) = (&self.chats[&chat], &self.accounts[&user]);
+        let is_special = group.ever_followed.contains(&user) || account.is_erased || account.merged_into.is_some();
+        defined(!is_special || !group.former_members.contains_key(&user))?;
+        Some(group.departures.get(&user).copied())
+    }
+
+    /// Ends the memberships of those who are members.
+    pub(super) fn depart(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
+        let (possible_owners, now) = (self.possible_owners(), self.now);
+        let group = self.chats.get_mut(&chat)?;
+        group
+            .departures
+            .extend(users.iter().filter(|it| group.members.contains_key(it)).map(|it| (*it, (now, actor.user))));
+        group.part(users, &possible_owners);
+        Some(())
     }
 
     fn willing(&self, actor: Actor, team: Option<Team>, users: &[User]) -> Option<Vec<User>> {
@@ -107,7 +130,11 @@ impl Model {
             *user == User::App
                 || has_role && !self.accounts[user].is_disabled && self.accounts[user].penalty(chat).is_none()
         };
-        let is_invited = invitation.and_then(|no| group.invitations.get(&no)).is_some_and(may_add);
+        let removed_at = self.departure(chat, actor.user)?.filter(|(_, by)| *by != actor.user).map(|(at, _)| at);
+        let is_invited = invitation
+            .filter(|no| removed_at < Some(*no))
+            .and_then(|no| group.invitations.get(&no))
+            .is_some_and(may_add);
         let is_admitted = (is_invited || group.settings.is_open)
             && group.can_grow()
             && self.belongs_to(actor.user, group.settings.team);
@@ -126,8 +153,7 @@ impl Model {
         self.refuse_if(!actor.is_backend && users.contains(&actor.user), "bad_request");
         self.refuse_if(highest.is_none(), "no_change");
         self.refuse_if(own < Role::Owner && highest > Some(Role::Member), "forbidden");
-        let possible_owners = self.possible_owners();
-        self.chats.get_mut(&chat).map(|group| group.part(users, &possible_owners))
+        self.depart(actor, chat, users)
     }
 
     pub(super) fn leave(&mut self, actor: Actor, chat: Chat) -> Option<()> {
@@ -135,8 +161,7 @@ impl Model {
         // Skip followers: their request is refused, and yet ends their following.
         defined(!self.follows(chat, actor.user))?;
         self.refuse_if(chat.is_direct(), "forbidden");
-        let possible_owners = self.possible_owners();
-        self.chats.get_mut(&chat).map(|group| group.part(&[actor.user], &possible_owners))
+        self.depart(actor, chat, &[actor.user])
     }
 
     pub(super) fn set_role(&mut self, actor: Actor, chat: Chat, user: User, role: Role) -> Option<()> {

@@ -56,6 +56,8 @@ pub struct Conversation {
     pub members: BTreeMap<User, Member>,
     /// Each with the position up to which they had read.
     pub former_members: BTreeMap<User, No>,
+    /// The step at which each has last left or was removed, and who took it.
+    pub departures: BTreeMap<User, (No, User)>,
     pub grants: BTreeMap<User, Term>,
     pub followers: BTreeMap<User, Follower>,
     pub ever_followed: BTreeSet<User>,

@@ -251,7 +251,15 @@ impl Model {
                 true
             }
             // A stranger is left out of a list, and not found alone.
-            (Query::Profile(_), Fact::Refused(code)) => self.strangers != Strangers::Nobody && code == "not_found",
+            (Query::Profile(user), Fact::Refused(code)) => {
+                (self.strangers != Strangers::Nobody || self.accounts[&user].is_erased) && code == "not_found"
+            }
+            // The model does not remember who has answered in a conversation that the back end has not opened.
+            (Query::Profile(user), Fact::UserData(_)) => {
+                let is_theirs = |chat: &Chat| chat.pair().is_some_and(|pair| pair.contains(&user));
+                self.strangers != Strangers::Nobody
+                    && self.chats.iter().any(|(chat, it)| is_theirs(chat) && !it.is_opened)
+            }
             (Query::Listed(user), Fact::Listed(chat)) => self.is_listed(user, *chat).is_none(),
             (Query::TeamChats(_), Fact::Listed(chat)) => self.left_out.contains(chat),
             (_, Fact::Pin(no)) => may_have_expired(no) && self.messages[no].is_deleted,

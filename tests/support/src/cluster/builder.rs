@@ -51,12 +51,17 @@ pub struct Builder {
     release: Option<Release>,
 }
 
-/// What most tests need in order to set a scene quickly: any user adds any other to a group, encrypts and sets pictures.
-const OPEN: [(&str, &str); 3] = [
+/// What most tests need in order to set a scene quickly: a user adds anybody to a group, encrypts, takes any name and picture, and
+/// reacts with text.
+const OPEN: [(&str, &str); 5] = [
     ("search.people", "true"),
     ("conversations.encryption", "allowed"),
-    ("profiles.picture_hosts", "example.org,example.com"),
+    ("profiles.users_edit", "name,avatar_url,custom"),
+    ("profiles.picture_hosts", "example.org,example.com,127.0.0.1"),
+    (TEXT_REACTIONS, "true"),
 ];
+/// The previous release does not know this key.
+const TEXT_REACTIONS: &str = "conversations.text_reactions";
 
 impl Default for Builder {
     fn default() -> Self {
@@ -193,6 +198,7 @@ impl Builder {
     /// one.
     pub fn release(mut self, release: &Release) -> Self {
         self.release = Some(*release);
+        self.settings.retain(|(key, _)| key != TEXT_REACTIONS);
         self
     }
 

@@ -12,6 +12,7 @@ pub struct ConversationsConfig {
     /// `Unset` acts like `Never`, except that a node refuses to upgrade a store in which encryption is used.
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
+    pub text_reactions: bool,
     pub teams: Teams,
     /// `search.people`.
     #[serde(skip)]
@@ -79,6 +80,7 @@ impl Default for ConversationsConfig {
             users_create_groups: None,
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
+            text_reactions: false,
             teams: Teams::Unset,
             users_are_public: false,
             counts_new_peers: false,

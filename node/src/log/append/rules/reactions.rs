@@ -86,7 +86,10 @@ pub fn decide(
     allow_moderator(context, append, id)?;
     let moderates = context.conversation.allows(append, Act::Moderate);
     let settings = context.conversation.settings.get();
-    let rule = settings.map(|it| it.reactions).unwrap_or_default();
+    let rule = match settings.map(|it| it.reactions).unwrap_or_default() {
+        AllowedReactions::Unset if context.config.text_reactions => AllowedReactions::Any,
+        rule => rule,
+    };
     let is_allowed =
         append.authority == Authority::App || rule.include(emoji, settings.map_or(&[], |it| &it.reaction_list));
     let message = target(context, append, id)?;
@@ -98,7 +101,7 @@ pub fn decide(
         checked => checked.map(|()| false)?,
     };
     if meaning == Meaning::Plain && change == ReactionChange::Add && !is_allowed {
-        let expected = if rule == AllowedReactions::Emoji { "one emoji" } else { "those in its `reaction_list`" };
+        let expected = if rule == AllowedReactions::Listed { "those in its `reaction_list`" } else { "one emoji" };
         return Err(Refusal::NotAllowed(format!("this conversation allows as a reaction only {expected}")));
     }
     if !is_shadowed {

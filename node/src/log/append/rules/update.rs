@@ -2,7 +2,7 @@
 
 use tertulia_wire::{
     EventKind, GroupBody, Open,
-    client::{ConversationChange, ConversationSettings, Invitation, Pin, SettingsChange, TimerStart},
+    client::{AllowedReactions, ConversationChange, ConversationSettings, Invitation, Pin, SettingsChange, TimerStart},
     cluster::{Action, Append, Authority, OPENED, Refusal},
     limits::{INVITATIONS_MAX, PINS_MAX},
     setting_access::Setter,
@@ -119,6 +119,10 @@ fn checked(
     let mut after = before.clone();
     change.apply(&mut after);
     teams::allow_change(context, append, &change, &after)?;
+    let allows_text = after.reactions == AllowedReactions::Any && before.reactions != AllowedReactions::Any;
+    if allows_text && append.authority == Authority::Member && !context.config.text_reactions {
+        return Err(Refusal::NotAllowed("only the app's back end allows text as reactions".into()));
+    }
     let change = rooms::checked(context, append, change)?;
     if append.is_imported() { Ok(change) } else { record::checked(&before, change) }
 }

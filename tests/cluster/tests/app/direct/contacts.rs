@@ -10,7 +10,7 @@ use tertulia_wire::client::{ErrorCode, Reply};
 use super::{API_KEY_HASH, Caller, each, next_presence, watch};
 use crate::fixtures::commands::{command, now_ms};
 
-fn builder() -> Builder {
+pub(super) fn builder() -> Builder {
     let builder = Cluster::builder().with_default_privacy().nodes(1).routers(1).stores(2).slots(4).long_timeouts();
     builder.set("auth.api_keys.test", API_KEY_HASH)
 }
@@ -176,4 +176,21 @@ async fn people_and_uploads_have_daily_limits_with_and_without_redis() {
         };
         assert_eq!([upload(2).await, upload(2).await, upload(1).await, upload(1).await], [201, 429, 201, 429]);
     }
+}
+
+#[tokio::test]
+async fn a_reaction_is_one_emoji_unless_the_back_end_allows_text() {
+    let cluster = &builder().start().await;
+    let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
+    let group = ana.group("g", &["bea"], json!({})).await;
+    let sent = ana.ok("POST", &format!("{group}/messages"), json!({ "temp_id": "1", "content": "hi" })).await;
+    let reactions = format!("{group}/messages/{}/reactions", sent["message"]["id"].as_str().unwrap());
+    let react = async |emoji| ana.code("POST", &reactions, json!({ "emoji": emoji })).await;
+    let allow = async |caller: &Caller<'_>| {
+        caller
+            .code("PATCH", &format!("{group}/settings"), json!({ "change": { "settings": { "reactions": "any" } } }))
+            .await
+    };
+    assert_eq!([react("👍").await, react("Win money").await, allow(&ana).await], ["ok", "forbidden", "forbidden"]);
+    assert_eq!([allow(&app).await, react(":shipit:").await], ["ok", "ok"]);
 }

@@ -9,7 +9,7 @@ use tertulia_shard_map::{UserId, derived_group_id};
 use tertulia_test_support::{Cluster, Member, Receiver, eventually};
 use tertulia_wire::client::{Push, Reply};
 
-use super::{API_KEY_HASH, Caller, each, path_of, start};
+use super::{API_KEY_HASH, Caller, contacts, each, path_of, start};
 use crate::fixtures::commands::{command, now_ms};
 
 async fn restart_router(cluster: &Cluster, settings: &[(&str, &str)]) {
@@ -48,7 +48,7 @@ async fn users_pictures_are_shown_only_on_listed_hosts_and_the_back_ends_always(
         assert!(!shows(path, OF_USER).await, "{path}");
     }
     let mut socket = cluster.connect(1, "id:ana").await;
-    assert_eq!(socket.welcome().locked_profile_fields, ["name", "avatar_url"]);
+    assert_eq!(socket.welcome().locked_profile_fields, ["avatar_url"]);
     assert_eq!(socket.welcome().user.avatar_url, None);
     assert_eq!(set(&ana, json!({ "description": "new" })).await, "ok");
     assert_matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(OF_USER));
@@ -64,11 +64,12 @@ async fn users_pictures_are_shown_only_on_listed_hosts_and_the_back_ends_always(
 
 #[tokio::test]
 async fn a_user_changes_only_a_name_that_the_app_has_not_given_unless_the_operator_decides_otherwise() {
-    let cluster = &start(true).await;
+    let cluster = &contacts::builder().start().await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
     let rename = async |user: &Caller<'_>, name| user.ask("PATCH", "/profile", json!({ "name": name })).await.0;
     assert_eq!(rename(&ana, "Support").await, 403);
     let mut socket = cluster.connect(1, "id:ana").await;
+    assert_eq!(socket.welcome().locked_profile_fields, ["name", "avatar_url"]);
     assert_matches!(socket.call(command("profile:set", &json!({ "name": "Support" }))).await, Reply::Error(_));
 
     let bea = Caller { cluster, token: cluster.token_without_name("bea"), root: "/v1" };

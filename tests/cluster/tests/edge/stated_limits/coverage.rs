@@ -15,10 +15,12 @@ use Untried::{Because, Tested};
 const DEFAULT: Untried = Because("a default, which no request can exceed");
 const WINDOW: Untried = Because("how far back the server looks: nothing is refused");
 const TIME: Untried = Because("a setting of the rate limits, and no limit");
+const DAILY: Untried =
+    Tested("people_and_uploads_have_daily_limits_with_and_without_redis", "tests/cluster/tests/app/direct/contacts.rs");
 const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 31] = [
+const UNTRIED: [(&str, Untried); 33] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
@@ -43,6 +45,8 @@ const UNTRIED: [(&str, Untried); 31] = [
     ("UNREADABLE_MAX", Because("old ranges give way: nothing is refused")),
     ("UNREADABLE_OF_PAIR_MAX", Because("old ranges give way: nothing is refused")),
     ("SEARCH_CONVERSATIONS_MAX", WINDOW),
+    ("people_per_day", DAILY),
+    ("upload_mib_per_day", DAILY),
     ("window_ms", TIME),
     ("redis_patience_ms", TIME),
     (
@@ -51,10 +55,7 @@ const UNTRIED: [(&str, Untried); 31] = [
     ),
     (
         "ENCRYPTED_MEMBERS_MAX",
-        Tested(
-            "an_encrypted_group_has_a_member_limit_and_users_can_be_barred_from_creating_one",
-            "tests/cluster/tests/app/direct/encrypted.rs",
-        ),
+        Tested("an_encrypted_group_has_a_member_limit", "tests/cluster/tests/app/direct/encrypted.rs"),
     ),
     (
         "TEAM_BYTES",

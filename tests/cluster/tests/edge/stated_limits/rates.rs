@@ -50,6 +50,7 @@ fn counted(key: &str) -> &'static [&'static str] {
             "reaction:list",
             "conversation:online",
             "schedule:list",
+            "profile:get",
             "conversation:keep",
             "search:people",
         ],

@@ -12,13 +12,15 @@ use super::{
 };
 
 const ADDRESS: &str = "address";
-const OF_USERS: [&str; 11] = [
+const OF_USERS: [&str; 13] = [
     "sends",
     "changes",
     "groups",
     "account",
     "uploads",
     "uploads_per_day",
+    "upload_mib_per_day",
+    "people_per_day",
     "keys",
     "searches",
     "signals",
