@@ -16,6 +16,7 @@ mod discover;
 mod doctor;
 mod endpoints;
 mod export;
+mod files;
 mod found;
 mod hot;
 mod import;
@@ -151,6 +152,8 @@ enum ClusterCommand {
     /// Export or erase one user's data, or merge two accounts
     #[command(subcommand)]
     User(personal::UserCommand),
+    /// List the files in the bucket that no sent, scheduled, held or reported message names; --delete deletes them
+    UnusedFiles(files::UnusedFilesArgs),
     /// Mark one moment in all stores, so that their backups can be restored to it together; exit code 1 if it does not reach their WAL archives
     RestorePoint(restore_point::RestorePointArgs),
     /// Dump all stores at one moment, with the cluster's topology
@@ -292,6 +295,7 @@ impl ClusterCommand {
                 | Self::Moves(_)
                 | Self::Verify(verify::VerifyArgs { accept: None, .. })
                 | Self::Queue(QueueCommand::List(_) | QueueCommand::Show(_))
+                | Self::UnusedFiles(files::UnusedFilesArgs { delete: false, .. })
                 | Self::Trace(_)
                 | Self::Raft(RaftCommand::Members(_))
                 | Self::Pki { .. }
@@ -358,6 +362,7 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::Import(args) => return import::run(config, &args).await,
         ClusterCommand::Export(args) => export::run(config, &args).await?,
         ClusterCommand::User(command) => personal::run(config, &command).await?,
+        ClusterCommand::UnusedFiles(args) => files::run(config, &args).await?,
         ClusterCommand::RestorePoint(args) => restore_point::run(config, &args).await?,
         ClusterCommand::Backup(args) => backup::until_terminated(backup::backup(config, &args)).await?,
         ClusterCommand::RecordBackup => backup::record(config).await?,

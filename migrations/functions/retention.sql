@@ -317,3 +317,16 @@ BEGIN
     -- A move finds changes by the rows that are left.
     UPDATE expiry y SET kind = y.kind WHERE y.slot = p_slot AND y.conversation_id = ANY (f_conversation) AND y.kind = @retention_rules;
 END $$;
+
+-- Releases files that may never get a message. Their times may be in the future.
+CREATE OR REPLACE FUNCTION release_uploads(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint,
+    f_conversation uuid[], f_seq bigint[], f_file text[], f_at bigint[]
+) RETURNS void LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    INSERT INTO expiry AS y (slot, conversation_id, kind, seq, file, due_at_ms)
+        SELECT DISTINCT p_slot, f.conversation, @released_file, f.seq, f.file, f.at
+        FROM unnest(f_conversation, f_seq, f_file, f_at) AS f (conversation, seq, file, at)
+        ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = least(y.due_at_ms, excluded.due_at_ms);
+END $$;

@@ -32,7 +32,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     admission::{self, Admission, AdmissionLimits},
-    attachments::Attachments,
+    attachments::{Attachments, GoneFiles, list_on_request},
     auth::{ClaimRules, Loader, dev::DevSigner, staff::StaffAuth},
     background::spawn,
     checks::Checks,
@@ -77,7 +77,7 @@ async fn dry_run(config: &Config, supervisor: &Supervisor) -> anyhow::Result<Vec
     }
     StaffAuth::start(config, supervisor)?;
     ClientTls::start(config, supervisor)?;
-    moderation::start(config, redis.clone(), supervisor)?;
+    moderation::start(config, redis.clone(), None, supervisor)?;
     Attachments::new(&config.attachments, supervisor)?;
     Ok(vec![redis.check_presence().await])
 }
@@ -127,10 +127,11 @@ pub async fn start(
     let (detacher, ended) = Detacher::new(tuning.sessions_max);
     let redis = redis_client(&config.redis)?;
     redis.follow(config, supervisor);
-    let moderation = moderation::start(config, redis.clone(), supervisor)?;
+    let attachments = Attachments::new(&config.attachments, supervisor)?;
+    let gone_files = attachments.clone().map(|it| GoneFiles::new(it, config.retention.file_grace_ms));
+    let moderation = moderation::start(config, redis.clone(), gone_files, supervisor)?;
     let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis.clone())));
     let (held, meter) = (HeldBytes::new(HELD_BYTES_MAX), Meter::new());
-    let attachments = Attachments::new(&config.attachments, supervisor)?;
     let shared = Arc::new(Shared {
         policy,
         verifier,
@@ -171,6 +172,8 @@ pub async fn start(
     let auditor = routes.auditor(supervisor);
     let offers = Offers::new();
     let receipts = attachments.as_ref().map(|attachments| attachments.receipts().clone());
+    let (listings, asked_listings) = tokio::sync::mpsc::channel(1);
+    spawn(supervisor, "listings of the bucket", list_on_request(attachments.clone(), routes.clone(), asked_listings));
     let (inbox, deferred, crowds) = RouterInbox::new(
         registry.clone(),
         offers.clone(),
@@ -178,6 +181,7 @@ pub async fn start(
         receipts,
         sessions.shared.moderation.pictures().clone(),
         sessions.shared.rooms.clone(),
+        listings,
     );
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));

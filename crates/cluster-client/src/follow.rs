@@ -83,7 +83,7 @@ impl Inbox for Offers {
             Notice::Map(map) => self.offer(map),
             Notice::Check => self.want_check(),
             Notice::Describe => self.want_facts(),
-            Notice::Push(_) | Notice::Crowd(_) | Notice::Room(..) => {}
+            Notice::Push(_) | Notice::Crowd(_) | Notice::Room(..) | Notice::ListFiles(_) => {}
         }
     }
 }

@@ -46,8 +46,8 @@ pub use custom::Custom;
 pub use encoding::BodyError;
 pub use event::{
     EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange, ReactionCount,
-    Replacement, Since, Target, decode_group, decode_message, decode_reaction, encode_group, encode_message,
-    encode_reaction, forwarded_files, has_ciphertext, without_hints,
+    Replacement, Since, Target, attached_files, decode_group, decode_message, decode_reaction, encode_group,
+    encode_message, encode_reaction, forwarded_files, has_ciphertext, without_hints,
 };
 pub use invariant::Invariant;
 pub use jobs::{

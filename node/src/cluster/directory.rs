@@ -158,6 +158,12 @@ impl Directory {
         facts.settings.get(key).cloned()
     }
 
+    /// Returns whether a router is connected.
+    pub fn notify_a_router(&self, notice: &Notice) -> bool {
+        let is_router = |entry: &&Entry| matches!(entry.connection.peer(), PeerName::Router(_));
+        self.entries.lock().values().filter(is_router).any(|entry| entry.connection.notify(notice.clone()).is_ok())
+    }
+
     /// Has every router and worker run its checks. `None` for one that has not answered in time.
     pub async fn ask_for_findings(&self) -> BTreeMap<PeerName, Option<Vec<Check>>> {
         self.ask(&Notice::Check, FINDINGS_TIMEOUT, |entry| &entry.findings).await

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use futures_util::future::join_all;
 use tertulia_connect::StoreUse;
 use tertulia_runtime::{
-    PeerName,
+    PeerName, clock,
     diagnosis::{ClockReading, check_clocks, some_of},
     issuer::Issuer,
     reload,
@@ -19,24 +19,33 @@ use super::{
     Shared,
     probes::{Depth, check_disk},
 };
-use crate::{cluster::directory::Lost, errors, store::teams::UNDECIDED_MAX};
+use crate::{
+    cluster::directory::Lost,
+    errors,
+    store::{OpenReports, teams::UNDECIDED_MAX},
+};
 
 /// A slower reading of a store's clock is too inexact.
 const CLOCK_TIMEOUT: Duration = Duration::from_secs(2);
+/// A report or a held message that waits longer suggests that nobody reads the queue.
+const REPORT_DAYS_MAX: i64 = 3;
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 impl Shared {
     pub(super) async fn check(&self, scope: CheckScope) -> Vec<Check> {
         match scope {
             CheckScope::Node => {
-                let (stores, redis, machine, teams, retention) = tokio::join!(
+                let (stores, redis, machine, teams, retention, reports) = tokio::join!(
                     self.check_stores(self.serving()),
                     self.redis.check(),
                     self.check_machine(),
                     self.check_teams(),
-                    self.check_retention()
+                    self.check_retention(),
+                    self.check_reports()
                 );
                 let (identity, network) = (vec![self.endpoint.identity().check()], self.endpoint.check_network());
-                [stores, redis, machine, teams, retention, identity, network, self.monitor.failing_urls()].concat()
+                [stores, redis, machine, teams, retention, reports, identity, network, self.monitor.failing_urls()]
+                    .concat()
             }
             CheckScope::Machine => self.check_machine().await,
             CheckScope::TestAlert => {
@@ -127,6 +136,20 @@ impl Shared {
             let text = format!("groups in store {id} whose retention a user may have set: {count} ({listed})");
             let fix = "where your back end did not set them, set `retention_days` and `retention_messages` to 0";
             (count > 0).then(|| Check::warning("retention", text, fix))
+        });
+        join_all(checks).await.into_iter().flatten().collect()
+    }
+
+    async fn check_reports(&self) -> Vec<Check> {
+        let now_ms = clock::unix_ms();
+        let checks = self.own_stores().into_iter().map(async |id| {
+            // A store that cannot be read has a finding of its own.
+            let found = self.stores.get(&id)?.open_reports(now_ms - REPORT_DAYS_MAX * DAY_MS).await;
+            let OpenReports { count, oldest_at_ms } = found.ok()??;
+            let days = (now_ms - oldest_at_ms) / DAY_MS;
+            let text =
+                format!("open for more than {REPORT_DAYS_MAX} days in store {id}: {count}, the oldest for {days} days");
+            Some(Check::warning("reports", text, "resolve them at the moderation desk, or with /v1/app/reports"))
         });
         join_all(checks).await.into_iter().flatten().collect()
     }

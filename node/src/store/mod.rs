@@ -66,7 +66,7 @@ pub use error::StoreError;
 pub use features::directory::{Directory, DirectoryIds};
 pub use features::keys::HOT_KEY_STATEMENTS;
 pub use features::personal::EventFilter;
-pub use features::reports::{Case, RemovalCursor};
+pub use features::reports::{Case, OpenReports, RemovalCursor};
 pub use features::retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use features::search::{IndexedText, Located, MessageQuery, Searchable};
 pub use feed::FeedEnds;

@@ -2,11 +2,15 @@
 
 use tertulia_runtime::config::MediaRange;
 use tertulia_wire::{
+    ENCRYPTED_FILE_TYPE,
     client::{ErrorCode, ErrorReply},
-    limits::CONTENT_TYPE_BYTES,
+    limits::{ATTACHMENT_NAME_BYTES, CONTENT_TYPE_BYTES},
 };
 
+use super::path::is_deceptive;
+
 const UNKNOWN: &str = "application/octet-stream";
+const UNKNOWN_EXTENSION: &str = "bin";
 /// Media types that platforms report for files they do not recognise. Windows reports the last one for CSV files.
 const VAGUE: [&str; 4] = [UNKNOWN, "binary/octet-stream", "application/ogg", "application/vnd.ms-excel"];
 
@@ -54,6 +58,14 @@ const KNOWN: &[(&str, &[&str])] = &[
     ("application/vnd.oasis.opendocument.presentation", &["odp"]),
 ];
 
+/// The extensions of rarer pictures, videos and sounds.
+const RARE_MEDIA: &str = "3g2 3ga 3gpp aif aifc aiff ape apng arw asf au avi cr2 cr3 emf eps exr flv hdr heics ico j2k jp2 jpe m2ts m4b m4r \
+    mid midi mka mp2 mpeg mpg mts mxf nef orf pbm pef pgm ppm psd qt raf raw rw2 spx srw svg tga ts vob weba wma wmf wmv wv xcf";
+/// The extensions of programs, scripts, shortcuts, disk images and documents with macros.
+const PROGRAMS: &str = "apk app appx bat chm cmd com command cpl deb dll dmg docm dotm exe hta img iso jar js jse lnk msc msi msix pif pkg \
+    potm ppam ppsm pptm ps1 reg rpm scr sh url vbe vbs vhd wsf wsh xlam xll xlsb xlsm xltm";
+
+#[derive(Default)]
 pub struct Allowed {
     pub types: Vec<MediaRange>,
     pub max_bytes: u64,
@@ -99,8 +111,11 @@ impl MediaType {
     /// Whether a browser may display it inline. Other types are only downloaded, because they could hold scripts that
     /// would run with the bucket's origin.
     pub fn is_shown(&self) -> bool {
-        let kind = ["image/", "video/", "audio/"].into_iter().any(|kind| self.0.starts_with(kind));
-        kind && !self.0.ends_with("+xml")
+        self.is_media() && !self.0.ends_with("+xml")
+    }
+
+    fn is_media(&self) -> bool {
+        ["image/", "video/", "audio/"].into_iter().any(|kind| self.0.starts_with(kind))
     }
 }
 
@@ -123,6 +138,32 @@ impl Allowed {
     /// The media type to store for an upload. An alias is replaced by its standard name, so clients need not know aliases.
     pub fn stored_as(&self, uploaded: MediaType) -> MediaType {
         MediaType::known_as(uploaded.as_str()).filter(|usual| self.contains(usual)).unwrap_or(uploaded)
+    }
+
+    /// The name, with the type's own extension appended if its extension is not that of an allowed type. Systems open a
+    /// download by its extension.
+    pub fn fitting_name(&self, name: &str, content_type: &str) -> String {
+        // Windows drops dots and spaces at the end of a name.
+        let visible = name.trim_end_matches(|it: char| it == '.' || it.is_whitespace() || is_deceptive(it));
+        let (Some((_, extension)), Some(media_type)) = (visible.rsplit_once('.'), MediaType::read(content_type)) else {
+            return name.to_owned();
+        };
+        let is_in = |list: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(extension));
+        let own = KNOWN.iter().find(|(usual, _)| *usual == media_type.as_str()).map(|(_, names)| names[0]);
+        let fits = match own {
+            _ if self.types.iter().any(|range| range.contains(UNKNOWN)) => true,
+            _ if MediaType::known_as(extension).is_some_and(|it| self.contains(&it)) => !extension.contains('/'),
+            None if extension == UNKNOWN_EXTENSION => true,
+            _ if media_type.is_media() => is_in(RARE_MEDIA),
+            // The operator has allowed a type whose extensions are unknown here.
+            None => media_type.as_str() != ENCRYPTED_FILE_TYPE && !is_in(PROGRAMS),
+            Some(_) => false,
+        };
+        if fits {
+            return name.to_owned();
+        }
+        let own = own.unwrap_or(UNKNOWN_EXTENSION);
+        format!("{}.{own}", &name[..name.floor_char_boundary(ATTACHMENT_NAME_BYTES - 1 - own.len())])
     }
 
     fn contains(&self, media_type: &MediaType) -> bool {
@@ -202,6 +243,36 @@ mod tests {
         ] {
             assert!(allowed.check(filename, announced, 1).is_err(), "{filename}");
         }
+    }
+
+    #[test]
+    fn a_name_whose_extension_is_not_allowed_gets_that_of_its_type() {
+        let mut allowed = Allowed { types: AttachmentsConfig::default().content_types, max_bytes: 1 };
+        allowed.types.push(MediaRange::try_from("application/msword".to_owned()).unwrap());
+        for (name, content_type, appended) in [
+            ("invoice.exe", "application/pdf", ".pdf"),
+            ("invoice.EXE. ", "application/pdf", ".pdf"),
+            ("invoice.exe\u{200e}", "image/png", ".png"),
+            ("sums.xlsm", "application/zip", ".zip"),
+            ("invoice.exe", "image/exe", ".bin"),
+            ("invoice.exe", ENCRYPTED_FILE_TYPE, ".bin"),
+            ("letter.docm", "application/msword", ".bin"),
+            ("Screenshot 10.30", "image/png", ".png"),
+            ("letter.doc", "application/msword", ""),
+            ("photo.PNG", "image/jpeg", ""),
+            ("photo.cr3", "image/x-canon-cr3", ""),
+            ("voice.webm", "audio/webm", ""),
+            ("blob", "audio/mp4", ""),
+            ("encrypted", ENCRYPTED_FILE_TYPE, ""),
+        ] {
+            let fitting = allowed.fitting_name(name, content_type);
+            assert_eq!(fitting, format!("{name}{appended}"));
+            assert_eq!(allowed.fitting_name(&fitting, content_type), fitting, "a forward or an edit keeps it");
+        }
+        let long = allowed.fitting_name(&format!("{}.exe", "ñ".repeat(125)), "image/webp");
+        assert_eq!(long, format!("{}.webp", "ñ".repeat(125)));
+        allowed.types.push(MediaRange::try_from(UNKNOWN.to_owned()).unwrap());
+        assert_eq!(allowed.fitting_name("setup.exe", UNKNOWN), "setup.exe");
     }
 
     #[test]

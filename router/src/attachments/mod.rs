@@ -9,16 +9,16 @@
 //! - Only routers write below `attachments/`, and files there never change.
 //! - A message can name, and link to, only files that its sender uploaded.
 //! - An upload that is not completed is deleted after a day.
-//! - Messages are checked without contacting the bucket, so it never delays one.
+//! - A message with fresh uploads is checked without contacting the bucket. Older files may be [`gone`].
 //!
-//! There is no server state: the user holds the ticket and the receipt, signed with a key that all routers share. A
-//! file is deleted when retention takes its last message ([`released`]). One that no message ever named stays.
-//! [`crate::limits`] bounds a
-//! user's uploads per day.
+//! The user holds the ticket and the receipt, signed with a key that all routers share. A file is deleted with its last
+//! message ([`released`]), or after some days if a user never sends it ([`unused`]). [`crate::limits`] bounds a user's
+//! uploads per day.
 
 mod check;
 mod copies;
 mod credentials;
+mod gone;
 pub(crate) mod mac;
 mod media;
 mod path;
@@ -27,6 +27,7 @@ mod receipts;
 mod released;
 mod storage;
 mod sweep;
+mod unused;
 mod uploads;
 
 use std::{sync::Arc, time::Duration};
@@ -40,9 +41,11 @@ use tertulia_wire::client::UploadRules;
 
 use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Storage};
 pub use self::{
+    gone::GoneFiles,
     path::proven_uploader,
     personal::{FileContent, Folder},
     receipts::Receipts,
+    unused::list_on_request,
     uploads::{Link, Upload, UploadRequest},
 };
 pub use self::{
@@ -67,7 +70,7 @@ struct Inner {
     keys: BucketKeys,
     copies: Copies,
     receipts: Receipts,
-    allowed: Allowed,
+    allowed: Arc<Allowed>,
     /// Without a slash at its end.
     cdn_base_url: Option<String>,
     sweep_interval: Duration,
@@ -87,12 +90,13 @@ impl Attachments {
                 spawn(supervisor, "bucket credentials", renewing);
             }
         }
+        let allowed = Arc::new(Allowed { types: config.content_types.clone(), max_bytes: config.max_bytes });
         let inner = Inner {
             storage: Storage::new(config, keys.clone())?,
             keys,
             copies: Copies::new(supervisor.clone()),
-            receipts: Receipts::new(&config.receipt_key),
-            allowed: Allowed { types: config.content_types.clone(), max_bytes: config.max_bytes },
+            receipts: Receipts::new(&config.receipt_key).allowing(allowed.clone()),
+            allowed,
             cdn_base_url: config.cdn_base_url.as_deref().map(|url| url.trim_end_matches('/').to_owned()),
             sweep_interval: Duration::from_millis(config.sweep_interval_ms),
         };
@@ -129,7 +133,7 @@ impl Attachments {
     }
 
     pub fn rules(&self) -> UploadRules {
-        let Allowed { types, max_bytes } = &self.inner.allowed;
+        let Allowed { types, max_bytes } = &*self.inner.allowed;
         UploadRules::new(*max_bytes, types.iter().map(|range| range.as_str().to_owned()).collect())
     }
 

@@ -72,7 +72,7 @@ fn safe(name: &str) -> String {
     if cut.is_empty() { "file".to_owned() } else { cut }
 }
 
-const fn is_deceptive(it: char) -> bool {
+pub const fn is_deceptive(it: char) -> bool {
     matches!(it, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
@@ -122,7 +122,16 @@ pub fn proven_uploader(sender: UserId, file: &FileAttachment) -> Option<UserId> 
 /// When the file of an upload's key was announced, in milliseconds since 1970. `None` for a key that no router has
 /// made.
 pub fn announced_at_ms(key: &str) -> Option<i64> {
-    let mut parts = key.strip_prefix(UPLOADS)?.splitn(3, '/');
+    time_in(key.strip_prefix(UPLOADS)?)
+}
+
+/// Like [`announced_at_ms`], for the key of a completed file.
+pub fn uploaded_at_ms(key: &str) -> Option<i64> {
+    time_in(key.strip_prefix(ATTACHMENTS)?)
+}
+
+fn time_in(path: &str) -> Option<i64> {
+    let mut parts = path.splitn(3, '/');
     let (user, id, name) = (parts.next()?, parts.next()?, parts.next()?);
     user.parse::<UserId>().ok()?;
     let id: AttachmentId = id.parse().ok()?;

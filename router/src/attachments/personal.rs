@@ -79,7 +79,7 @@ impl Attachments {
         }
     }
 
-    async fn page(&self, prefix: &str, from: Option<String>) -> Result<Page, StorageError> {
+    pub(super) async fn page(&self, prefix: &str, from: Option<String>) -> Result<Page, StorageError> {
         let page = self.inner.storage.list(prefix, from.as_deref()).await?;
         // Fail if the bucket returns the same page again, or the listing would never end.
         if from.is_some() && page.next == from { Err(StorageError::Unreadable) } else { Ok(page) }

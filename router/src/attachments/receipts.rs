@@ -1,5 +1,7 @@
 //! Signed proofs that replace database rows: a ticket for an announced file, and a receipt for an uploaded one.
 
+use std::sync::Arc;
+
 use tertulia_runtime::config::Secret;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
@@ -12,7 +14,7 @@ use tertulia_wire::{
 
 use super::{
     mac::{Signer, is_same},
-    media::{MediaType, refused},
+    media::{Allowed, MediaType, refused},
     path::{FilePath, proven_uploader, uploader},
 };
 use crate::outgoing::{self, Part};
@@ -28,6 +30,7 @@ const _: () = assert!(TICKET_BYTES <= ATTACHMENT_RECEIPT_BYTES, "every ticket ca
 #[derive(Clone)]
 pub struct Receipts {
     signer: Signer,
+    allowed: Arc<Allowed>,
 }
 
 /// The event that a receipt came with. It is not signed, because it is checked by reading that event.
@@ -66,7 +69,18 @@ pub struct Stored<'a> {
 
 impl Receipts {
     pub fn new(secret: &Secret) -> Self {
-        Self { signer: Signer::new(secret) }
+        Self { signer: Signer::new(secret), allowed: Arc::default() }
+    }
+
+    pub(super) fn allowing(self, allowed: Arc<Allowed>) -> Self {
+        Self { allowed, ..self }
+    }
+
+    /// Makes the files' names fit their types, because a receipt does not sign the name.
+    pub fn fit_names(&self, files: &mut [Attachment]) {
+        for file in files {
+            file.name = self.allowed.fitting_name(&file.name, &file.content_type);
+        }
     }
 
     pub(super) fn renew(&self, secret: &Secret) {
@@ -114,7 +128,7 @@ impl Receipts {
     }
 
     /// Adds receipts to an outgoing event's files. The sender needs them to edit the message, and readers to forward
-    /// it. They end in `.conversation.seq`, which clients only repeat.
+    /// it. They end in `.conversation.seq`, which a client adds itself to a receipt that it has stored without.
     pub fn add_to(&self, event: &mut Event) {
         self.add_to_files(event.sender_id, &mut event.attachments, Some((event.conversation_id, event.seq)));
     }

@@ -1,9 +1,10 @@
-//! Deletes the files whose last message has gone. Every router asks every node now and then, without coordination.
+//! Deletes the released files that no message names. Every router asks every node now and then, without coordination.
 
 use std::{collections::BTreeMap, error::Error, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
 use tertulia_cluster_client::{Key, Routes};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{
     RELEASED_FILES_MAX, ReleasedFile, RetentionReply,
@@ -12,7 +13,7 @@ use tertulia_wire::cluster::{
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::{Attachments, path::uploader};
+use super::{Attachments, path::uploader, unused::pending_release};
 use crate::metrics::RELEASED_FILES;
 
 /// The time between rounds, unless the interval of the upload sweep is shorter.
@@ -48,6 +49,7 @@ impl Attachments {
         };
         let deletions = stream::iter(files).map(|file| self.delete(file)).buffer_unordered(DELETIONS_AT_ONCE);
         let settled: Vec<ReleasedFile> = deletions.collect::<Vec<_>>().await.into_iter().flatten().collect();
+        forget_uploads(routes, &settled).await;
         let count = settled.len();
         count > 0
             && ask(routes, slot, call::retention::SettleFiles(settled)).await.is_some()
@@ -67,6 +69,18 @@ impl Attachments {
         metrics::counter!(RELEASED_FILES, "outcome" => outcome).increment(1);
         settled
     }
+}
+
+/// A key has its file's name, so the record of an upload must not outlast the file.
+async fn forget_uploads(routes: &Routes, settled: &[ReleasedFile]) {
+    let mut by_slot: BTreeMap<Slot, Vec<ReleasedFile>> = BTreeMap::new();
+    let deleted = settled.iter().filter(|file| !file.is_in_use);
+    for record in deleted.filter_map(|file| pending_release(routes, &file.key, unix_ms())) {
+        by_slot.entry(record.slot).or_default().push(record);
+    }
+    let calls = stream::iter(by_slot).map(|(slot, records)| ask(routes, slot, call::retention::SettleFiles(records)));
+    // After a failure a record goes when it is due.
+    calls.buffer_unordered(DELETIONS_AT_ONCE).count().await;
 }
 
 fn a_slot_of_each_node(routes: &Routes) -> Vec<Slot> {

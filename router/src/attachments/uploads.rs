@@ -33,6 +33,9 @@ pub struct UploadRequest {
 #[derive(Debug, Clone)]
 pub struct Upload {
     pub id: AttachmentId,
+    /// The file's key once it is completed.
+    pub key: String,
+    pub announced_at_ms: i64,
     /// Takes a `PUT` with these headers.
     pub url: String,
     pub headers: Vec<(&'static str, String)>,
@@ -65,7 +68,15 @@ impl Attachments {
             self.inner.storage.upload_url(&path.upload_key(), &content_type, wanted.size_bytes).map_err(failed)?;
         let announced = Announced { content_type, size_bytes: wanted.size_bytes };
         let ticket = self.inner.receipts.ticket(&path, &announced, now_ms + millis(UPLOAD_TTL));
-        Ok(Upload { id: path.id, url, headers, expires_at_ms: now_ms + millis(URL_VALID), ticket })
+        Ok(Upload {
+            id: path.id,
+            key: path.key(),
+            announced_at_ms: now_ms,
+            url,
+            headers,
+            expires_at_ms: now_ms + millis(URL_VALID),
+            ticket,
+        })
     }
 
     /// Keeps an upload if it matches its announcement. Idempotent; an already completed upload needs no ticket.
@@ -86,7 +97,7 @@ impl Attachments {
         let receipt = self.inner.receipts.receipt(user, Stored { key: &key, content_type: &content_type, size_bytes });
         Ok(FileAttachment {
             key,
-            name: name.display().to_owned(),
+            name: self.inner.allowed.fitting_name(name.display(), &content_type),
             content_type,
             size_bytes,
             width: None,
@@ -113,13 +124,14 @@ impl Attachments {
         check(&object, &announced)?;
         let stored_as = self.inner.allowed.stored_as(announced.content_type);
         let content_type = stored_as.as_str().to_owned();
+        let name = FileName::read(&self.inner.allowed.fitting_name(path.name.display(), &content_type))?;
         let copy = Copy {
             from: upload,
             etag: object.etag.clone(),
             size_bytes: object.size_bytes,
             to: path.key(),
             content_type: content_type.clone(),
-            disposition: disposition(&stored_as, path.name),
+            disposition: disposition(&stored_as, &name),
         };
         match self.inner.copies.run(path.key(), self.clone().move_upload(copy)).await.ok_or_else(unavailable)? {
             // Return the stored type, as a repeated request would.

@@ -256,7 +256,9 @@ fn validate(caller: &Caller, receipts: Option<&Receipts>, message: SendMessage) 
     let Some(receipts) = receipts else { return message.validate() };
     if message.forwarded_from.is_none() {
         receipts.check(caller.user, &message.attachments)?;
-        return message.validate();
+        let mut valid = message.validate()?;
+        receipts.fit_names(&mut valid.body.attachments);
+        return Ok(valid);
     }
     validate_seen(receipts, message)
 }
@@ -268,6 +270,7 @@ fn validate_seen(receipts: &Receipts, message: SendMessage) -> Result<ValidSend,
         receipts.check_seen(&file)?;
         stored.receipt = file.receipt;
     }
+    receipts.fit_names(&mut valid.body.attachments);
     Ok(valid)
 }
 

@@ -5,6 +5,7 @@
 
 use sha2::{Digest, Sha256};
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::EventId;
 use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
@@ -67,7 +68,7 @@ impl Screened {
     }
 
     pub(super) async fn carry_out(&self, steps: &Steps<'_>) -> Outcome {
-        let (stop, masked) = match steps.unreadable_source(&self.append).await {
+        let (stop, masked) = match self.refusal_of_files(steps).await {
             Ok(None) => self.verdict(steps).await,
             Ok(Some(error)) => (Some(Stop::Forbidden(error)), None),
             Err(failure) => return Outcome::Failed(failure),
@@ -103,6 +104,13 @@ impl Screened {
             Some(stop) => self.stop(steps, append, stop).await,
             None => self.commit(steps, append, masked).await,
         }
+    }
+
+    async fn refusal_of_files(&self, steps: &Steps<'_>) -> Result<Option<ErrorReply>, Failure> {
+        Ok(match (steps.unreadable_source(&self.append).await?, self.objection.moderation.gone_files()) {
+            (None, Some(gone_files)) => gone_files.refusal(&self.append, unix_ms()).await,
+            (refusal, _) => refusal,
+        })
     }
 
     /// Decides whether to stop or mask the write, calling the app's hook if necessary.

@@ -16,6 +16,7 @@ use super::{
     list_file,
     lists::{List, pattern_warning, word_warning},
 };
+use crate::attachments::GoneFiles;
 
 /// The most warnings logged per reload of the rules.
 const WARNINGS_MAX: usize = 20;
@@ -55,11 +56,17 @@ impl Rules {
 }
 
 /// Fails if the rules cannot be used. A later mistake leaves the old rules in force.
-pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Result<Screener, Unusable> {
+pub fn start(
+    config: &Config,
+    redis: RedisClient,
+    gone_files: Option<GoneFiles>,
+    supervisor: &Supervisor,
+) -> Result<Screener, Unusable> {
     config.require_secrets("moderation")?;
     let webhooks = BestEffort::start(WebhookQueues::new(config, &redis), supervisor);
     let moderation = Screener(Arc::new(Inner {
         webhooks,
+        gone_files,
         conversations: config.conversation_rules(),
         profiles: config.profiles.clone(),
         pictures: super::Pictures::new(config),

@@ -50,6 +50,7 @@ pub use self::{
     restrictions::Restrictions,
     screen::{Masked, Objection, Screen, Stop},
 };
+use crate::attachments::GoneFiles;
 
 /// The rule's name if the hook has decided.
 pub const HOOK_RULE: &str = "hook";
@@ -71,12 +72,24 @@ struct Inner {
     profiles: ProfilesConfig,
     pictures: Pictures,
     webhooks: BestEffort,
+    gone_files: Option<GoneFiles>,
 }
 
 impl Screener {
     /// The rules as they apply to one user.
     pub fn screen<'a>(&'a self, restrictions: &'a Restrictions, now_ms: i64) -> Screen<'a> {
         Screen { moderation: self, restrictions, now_ms }
+    }
+
+    /// What remains for the app's back end, to which no rule applies.
+    #[must_use]
+    pub fn without_rules(&self) -> Self {
+        Self(Arc::new(Inner { gone_files: self.0.gone_files.clone(), ..Inner::default() }))
+    }
+
+    /// `None` without a bucket.
+    pub fn gone_files(&self) -> Option<&GoneFiles> {
+        self.0.gone_files.as_ref()
     }
 
     /// Queues a webhook, if its event is enabled. Never waits.

@@ -114,6 +114,12 @@ impl Screen<'_> {
         }
     }
 
+    /// Whether the write has files that the sender may be unable to read, or that may be gone.
+    fn must_check_files(&self, append: &Append) -> bool {
+        !files_of_others(append).is_empty()
+            || self.moderation.gone_files().is_some_and(|it| !it.candidates(append, self.now_ms).is_empty())
+    }
+
     /// The user's team, which may be empty. `None` in a cluster without teams.
     pub fn team(&self) -> Option<&str> {
         self.moderation.conversations().teams.are_on().then(|| self.restrictions.team())
@@ -126,7 +132,7 @@ impl Screen<'_> {
             || self.restrictions.has_sanctions()
             || matches!(append.action, Action::Create { .. } | Action::Update(_))
             || self.may_name_strangers(append)
-            || !files_of_others(append).is_empty()
+            || self.must_check_files(append)
             || !self.restrictions.former_ids(&append.action).is_empty();
         if is_special { self.examine_closely(append) } else { None }
     }
@@ -197,7 +203,7 @@ impl Screen<'_> {
             || *asks_hook
             || !former_ids.is_empty()
             || self.may_name_strangers(append)
-            || !files_of_others(append).is_empty())
+            || self.must_check_files(append))
         .then(|| Box::new(objection))
     }
 }

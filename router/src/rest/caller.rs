@@ -113,7 +113,14 @@ impl AsApp {
             Command::AppendStream(delta) => delta.offset > 0,
             other => matches!(other, Command::CancelStream(_)),
         };
-        let sanctions = self.sanctions_of(sender.filter(|_| !is_under_way)).await?.map(|it| (Screener::default(), it));
+        let has_files = match &command {
+            Command::Send(message) => !message.attachments.is_empty(),
+            Command::SetSchedule(it) => !it.message.attachments.is_empty(),
+            _ => false,
+        };
+        let sanctions = self.sanctions_of(sender.filter(|_| !is_under_way)).await?;
+        let sanctions =
+            sanctions.or(has_files.then_some(Restrictions::NONE)).map(|it| (self.moderation().without_rules(), it));
         let screen = sanctions.as_ref().map(|(without_rules, it)| without_rules.screen(it, unix_ms()));
         let mut reply = ClusterAccess { screen, ..self.ask() }.execute(&self.caller(sender), command).await;
         if let Reply::Ack(ack) = &mut reply {

@@ -48,6 +48,8 @@ pub struct RouterInbox {
     rooms: Rooms,
     deferred: mpsc::Sender<DeferredPush>,
     crowds: mpsc::Sender<Arrival>,
+    /// Where the pages of the bucket begin that nodes ask for.
+    listings: mpsc::Sender<Option<String>>,
 }
 
 impl RouterInbox {
@@ -59,6 +61,7 @@ impl RouterInbox {
         receipts: Option<Receipts>,
         pictures: Pictures,
         rooms: Rooms,
+        listings: mpsc::Sender<Option<String>>,
     ) -> (Self, DeferredPushes, CrowdPushes) {
         let ((deferred, deferred_task), (crowds, crowds_task)) = (DeferredPushes::new(), CrowdPushes::new());
         let inbox = Self {
@@ -73,6 +76,7 @@ impl RouterInbox {
             rooms,
             deferred,
             crowds,
+            listings,
         };
         (inbox, deferred_task, crowds_task)
     }
@@ -211,6 +215,8 @@ impl Inbox for RouterInbox {
             Notice::Map(map) => self.offers.offer(map),
             Notice::Check => self.offers.want_check(),
             Notice::Describe => self.offers.want_facts(),
+            // The node asks again if this is dropped.
+            Notice::ListFiles(from) => drop(self.listings.try_send(from)),
             Notice::Push(batch) => self.deliver(&batch),
             Notice::Room(room, item) => self.rooms.received(room, *item),
             Notice::Crowd(batch) => {

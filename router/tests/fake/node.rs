@@ -20,7 +20,7 @@ use tertulia_wire::{
         Action, Append, Appended, Attached, Block, BlocksPage, Call, CallReply, ConversationRecord, ConversationView,
         GroupSize, HistoryEvents, InboxPosition, InboxRow, InboxRows, ListCall, ListReply, Mark, Marked, MemberRecord,
         MembersPage, Notice, Presence, ProcessReply, ProfileRecord, PushBatch, PushItem, PushTarget, Reader, Refusal,
-        SyncRows, Typing, WatchPresence,
+        RetentionCall, RetentionReply, SyncRows, Typing, WatchPresence,
     },
     encode_group, encode_message, encode_reaction,
 };
@@ -341,6 +341,9 @@ impl Service for Scripted {
             Call::List(call) => reply.send(CallReply::List(Box::new(empty_list(&call)))),
             Call::Rooms(_) | Call::Keep(_) => reply.refuse(Refusal::NotFound),
             // The router's background work asks for these, and tries again later.
+            Call::Retention(RetentionCall::ReleaseFiles { .. }) => {
+                reply.send(CallReply::Retention(RetentionReply::Done))
+            }
             Call::Personal(_) | Call::Retention(_) => reply.refuse(Refusal::NotServing),
             Call::Processes(_) => reply.send(CallReply::Processes(Box::new(ProcessReply::Report))),
             other => panic!("no router makes this call: {other:?}"),

@@ -152,6 +152,8 @@ pub enum Notice {
     Crowd(CrowdBatch),
     /// An event, or the back end's signal or delta, from a room's owner to a subscribed router.
     Room(tertulia_shard_map::ConversationId, Box<PushItem>),
+    /// Asks a router to send `RetentionCall::ListedFiles`, with the bucket's page that begins here.
+    ListFiles(Option<String>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

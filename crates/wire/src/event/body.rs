@@ -118,6 +118,13 @@ pub fn forwarded_files(bytes: &[u8]) -> Vec<crate::Attachment> {
     body.filter(|it| it.forwarded_from.is_some()).map(|it| it.attachments).unwrap_or_default()
 }
 
+/// The files of an encoded message.
+pub fn attached_files(bytes: &[u8]) -> Vec<crate::Attachment> {
+    // Skip decoding unless the bytes contain the MessagePack key of an attachment's `key`.
+    let body = bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'k'])).then(|| decode_message(bytes).ok()).flatten();
+    body.map(|it| it.attachments).unwrap_or_default()
+}
+
 pub fn encode_reaction(body: &ReactionBody) -> Bytes {
     encode(body, 16 + body.emoji.len())
 }

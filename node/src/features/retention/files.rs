@@ -5,19 +5,24 @@
 
 use std::{
     collections::{BTreeMap, HashSet},
+    sync::Arc,
     time::Duration,
 };
 
 use tertulia_runtime::clock;
-use tertulia_shard_map::{ShardMap, Slot, StoreId};
-use tertulia_wire::cluster::{RELEASED_FILES_MAX, Refusal, ReleasedFile, RetentionReply};
+use tertulia_shard_map::{ShardMap, Slot, StoreId, UserId};
+use tertulia_wire::cluster::{FilePage, Notice, RELEASED_FILES_MAX, Refusal, ReleasedFile, RetentionReply};
 use tokio::{
     sync::oneshot,
-    time::{Instant, sleep},
+    time::{Instant, sleep, timeout},
 };
 
-use super::{RetentionHandle, sweeper::Settlement};
+use super::{
+    RetentionHandle,
+    sweeper::{FileChange, FileWrite},
+};
 use crate::{
+    cluster::directory::Directory,
     errors,
     store::{EXPIRY_SLOTS_AT_ONCE, StoreError},
 };
@@ -25,18 +30,16 @@ use crate::{
 /// How long one call may spend scanning logs for file references. The next call continues the scan.
 const CATCHES_UP_FOR: Duration = Duration::from_secs(5);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
-const RETRY_AFTER_MS: u64 = 1_000;
+/// Longer than a router waits for the bucket.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(4);
+const BUSY: Refusal = Refusal::Overloaded { retry_after_ms: 1_000 };
 
 impl RetentionHandle {
-    /// A batch of files whose messages were removed in this node's slots, each marked with whether another message uses
-    /// it.
+    /// A batch of the released files of this node's slots, each marked with whether a message uses it.
     pub async fn released_files(&self) -> Result<RetentionReply, Refusal> {
-        let _turn = self.looking.try_acquire().map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
-        let map = self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
-        self.look(&map).await.map_err(|error| {
-            tracing::warn!(error = %errors::chain(&error), "failed to check released files");
-            Refusal::StoreUnavailable
-        })
+        let _turn = self.looking.try_acquire().map_err(|_| BUSY)?;
+        let map = self.map()?;
+        self.look(&map).await.map_err(failed)
     }
 
     async fn look(&self, map: &ShardMap) -> Result<RetentionReply, StoreError> {
@@ -98,21 +101,80 @@ impl RetentionHandle {
 
     /// Deletes the records of released files that a router has handled. Returns after the commit.
     pub async fn settle_files(&self, mut files: Vec<ReleasedFile>) -> Result<RetentionReply, Refusal> {
-        if files.len() > RELEASED_FILES_MAX {
-            return Err(Refusal::Invalid(format!("expected at most {RELEASED_FILES_MAX} files")));
-        }
+        check_count(&files)?;
         files.sort_unstable_by_key(|file| file.slot);
-        for files in files.chunk_by(|a, b| a.slot == b.slot) {
-            let slot = files[0].slot;
-            // Skip a slot that has moved. Its new owner reports these files again.
-            let Some(serving) = self.parts.table.get(slot) else { continue };
-            let sweeper = self.sweepers.get(&serving.store).ok_or(Refusal::Internal)?;
-            let (done, settled) = oneshot::channel();
-            sweeper
-                .try_send(Settlement { owned: (slot, serving.epoch), files: files.to_vec(), done })
-                .map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
-            settled.await.map_err(|_| Refusal::NotServing)??;
+        // Skip a slot that has moved. Its new owner reports these files again.
+        for files in files.chunk_by(|a, b| a.slot == b.slot).filter(|it| self.parts.table.get(it[0].slot).is_some()) {
+            self.write(FileChange::Settle, files[0].slot, files.to_vec()).await?;
         }
-        Ok(RetentionReply::SettleFiles)
+        Ok(RetentionReply::Done)
     }
+
+    /// Records that these files are to be deleted after `at_ms`, unless a message names them. Returns after the commit.
+    pub async fn release_files(
+        &self,
+        uploader: UserId,
+        keys: Vec<String>,
+        at_ms: i64,
+    ) -> Result<RetentionReply, Refusal> {
+        check_count(&keys)?;
+        let slot = self.map()?.slot_of_user(uploader);
+        let files = keys.into_iter().map(|key| ReleasedFile::of_uploader(slot, uploader, key, at_ms));
+        self.write(FileChange::Release, slot, files.collect()).await.map(|()| RetentionReply::Done)
+    }
+
+    async fn write(&self, change: FileChange, slot: Slot, files: Vec<ReleasedFile>) -> Result<(), Refusal> {
+        let serving = self.parts.table.get(slot).ok_or(Refusal::NotServing)?;
+        let sweeper = self.sweepers.get(&serving.store).ok_or(Refusal::Internal)?;
+        let (done, written) = oneshot::channel();
+        sweeper.try_send(FileWrite { change, owned: (slot, serving.epoch), files, done }).map_err(|_| BUSY)?;
+        written.await.map_err(|_| Refusal::NotServing)?
+    }
+
+    /// Has a router list a page of the bucket, and returns the files in it that no message names.
+    pub async fn unused_files(&self, directory: &Directory, from: Option<String>) -> Result<RetentionReply, Refusal> {
+        let (map, mut listings) = (self.map()?, self.listings.subscribe());
+        if !directory.notify_a_router(&Notice::ListFiles(from.clone())) {
+            return Err(Refusal::Invalid("no router is running to list the bucket".to_owned()));
+        }
+        let listed = timeout(LISTING_TIMEOUT, async {
+            loop {
+                match listings.recv().await {
+                    Ok((start, page)) if start == from => return page.map_err(Refusal::Invalid),
+                    Ok(_) => {}
+                    Err(_) => return Err(BUSY),
+                }
+            }
+        });
+        let mut page = listed.await.map_err(|_| BUSY)??;
+        check_count(&page.files)?;
+        let keys: Vec<&str> = page.files.iter().map(|file| file.key.as_str()).collect();
+        let Some(used) = self.in_use(&map, &keys).await.map_err(failed)? else {
+            return Ok(RetentionReply::StillLooking);
+        };
+        page.files.retain(|file| !used.contains(&file.key));
+        Ok(RetentionReply::UnusedFiles(page))
+    }
+
+    /// Takes the page that [`unused_files`](Self::unused_files) waits for.
+    pub fn listed_files(&self, from: Option<String>, page: Result<FilePage, String>) -> RetentionReply {
+        let _taken_or_too_late = self.listings.send((from, page));
+        RetentionReply::Done
+    }
+
+    fn map(&self) -> Result<Arc<ShardMap>, Refusal> {
+        self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)
+    }
+}
+
+fn check_count<T>(files: &[T]) -> Result<(), Refusal> {
+    match files.len() {
+        ..=RELEASED_FILES_MAX => Ok(()),
+        _ => Err(Refusal::Invalid(format!("expected at most {RELEASED_FILES_MAX} files"))),
+    }
+}
+
+fn failed(error: StoreError) -> Refusal {
+    tracing::warn!(error = %errors::chain(&error), "failed to check which files are in use");
+    Refusal::StoreUnavailable
 }

@@ -14,9 +14,10 @@ use std::sync::Arc;
 
 use tertulia_runtime::{config::Config, tasks::TaskSpec};
 use tertulia_shard_map::ShardMap;
-use tokio::sync::{Semaphore, mpsc, watch};
+use tertulia_wire::cluster::FilePage;
+use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
-use self::sweeper::{Settlement, Sweeper};
+use self::sweeper::{FileWrite, Sweeper};
 use crate::{
     cluster::{peers::Peers, slots::SlotTable},
     jobs::webhooks,
@@ -24,8 +25,10 @@ use crate::{
     store::{Consumer, LaneConnection, LaneId, PerStore, RetentionRules, Stores},
 };
 
-/// The most [`Settlement`]s queued for one store's sweeper. Further ones are refused as `Overloaded`.
-const CHANNEL: usize = 16;
+/// The most [`FileWrite`]s queued for one store's sweeper. Further ones are refused as `Overloaded`.
+const CHANNEL: usize = 256;
+/// The most pages of the bucket that wait to be read. An operator whose page is dropped asks again.
+const LISTINGS_MAX: usize = 4;
 
 /// The dependencies of the retention tasks.
 #[derive(Clone)]
@@ -37,14 +40,18 @@ pub struct RetentionParts {
     pub peers: Peers,
 }
 
-/// Serves routers' calls about unused files. Cheap to clone.
+/// Where a page of the bucket begins, and the page or the router's error.
+type Listing = (Option<String>, Result<FilePage, String>);
+
+/// Serves the calls about unused files. Cheap to clone.
 #[derive(Clone)]
 pub struct RetentionHandle {
     parts: RetentionParts,
-    sweepers: PerStore<mpsc::Sender<Settlement>>,
+    sweepers: PerStore<mpsc::Sender<FileWrite>>,
     file_grace_ms: i64,
     /// One router at a time asks for files.
     looking: Arc<Semaphore>,
+    listings: broadcast::Sender<Listing>,
 }
 
 /// Starts the tasks.
@@ -59,15 +66,18 @@ pub fn start(config: &Config, parts: RetentionParts) -> RetentionHandle {
     };
     let shared = parts.clone();
     let sweepers = parts.stores.each(move |store, tasks| {
-        let (sender, settlements) = mpsc::channel(CHANNEL);
+        let (sender, writes) = mpsc::channel(CHANNEL);
         let sweeper =
             Sweeper::new(LaneConnection::new(store.clone(), LaneId::RETENTION), rules.clone(), shared.clone());
-        tasks.spawn(
-            TaskSpec::fatal(format!("retention of store {}", store.id())).abort_last(),
-            sweeper.run(settlements),
-        );
+        tasks.spawn(TaskSpec::fatal(format!("retention of store {}", store.id())).abort_last(), sweeper.run(writes));
         sender
     });
     let file_grace_ms = ms(config.retention.file_grace_ms);
-    RetentionHandle { parts, sweepers, file_grace_ms, looking: Arc::new(Semaphore::new(1)) }
+    RetentionHandle {
+        parts,
+        sweepers,
+        file_grace_ms,
+        looking: Arc::new(Semaphore::new(1)),
+        listings: broadcast::Sender::new(LISTINGS_MAX),
+    }
 }

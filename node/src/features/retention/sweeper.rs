@@ -22,8 +22,15 @@ use crate::{
 /// The retry delay after a failed step.
 const AGAIN_AFTER_MS: i64 = 1_000;
 
-/// A request to delete the records of one slot's released files.
-pub(super) struct Settlement {
+#[derive(Debug, Clone, Copy)]
+pub(super) enum FileChange {
+    Release,
+    Settle,
+}
+
+/// A request to add or delete the records of one slot's released files.
+pub(super) struct FileWrite {
+    pub change: FileChange,
     pub owned: Owned,
     pub files: Vec<ReleasedFile>,
     pub done: oneshot::Sender<Result<(), Refusal>>,
@@ -46,13 +53,13 @@ impl Sweeper {
     }
 
     /// Runs the sweeper. Safe to cancel at any point.
-    pub async fn run(mut self, mut settlements: mpsc::Receiver<Settlement>) -> anyhow::Result<()> {
+    pub async fn run(mut self, mut writes: mpsc::Receiver<FileWrite>) -> anyhow::Result<()> {
         let mut resume = Instant::now();
         let (mut slot_changes, mut notes) = (self.parts.table.changes(), self.parts.expiring.changes());
         loop {
             tokio::select! {
-                Some(Settlement { owned, files, done }) = settlements.recv() => {
-                    let _ = done.send(self.settle(owned, &files).await?);
+                Some(FileWrite { change, owned, files, done }) = writes.recv() => {
+                    let _ = done.send(self.write_files(change, owned, &files).await?);
                 }
                 Ok(()) = slot_changes.changed() => resume = resume.min(Instant::now() + TICK),
                 Ok(()) = notes.changed() => resume = resume.min(Instant::now() + TICK),
@@ -135,9 +142,18 @@ impl Sweeper {
         }
     }
 
-    async fn settle(&mut self, owned: Owned, files: &[ReleasedFile]) -> Result<Result<(), Refusal>, Superseded> {
+    async fn write_files(
+        &mut self,
+        change: FileChange,
+        owned: Owned,
+        files: &[ReleasedFile],
+    ) -> Result<Result<(), Refusal>, Superseded> {
         loop {
-            let Err(failure) = self.lane.settle_files(owned, files).await else { return Ok(Ok(())) };
+            let written = match change {
+                FileChange::Release => self.lane.release_files(owned, files).await,
+                FileChange::Settle => self.lane.settle_files(owned, files).await,
+            };
+            let Err(failure) = written else { return Ok(Ok(())) };
             if let Some(refusal) = self.recover(failure).await? {
                 return Ok(Err(refusal));
             }

@@ -43,6 +43,8 @@ const REMOVALS: &str = concat!(
     ", r.* FROM (VALUES (1)) one LEFT JOIN LATERAL (SELECT * FROM report x WHERE x.slot = $1 AND x.subject_id = $5 \
          AND x.state = 'removal' ORDER BY x.created_at_ms DESC, x.id DESC LIMIT $6) r ON true"
 );
+/// Reads by (state, created_at_ms, id).
+const OPEN: &str = "SELECT count(*), min(created_at_ms) FROM report WHERE state = 'open' AND created_at_ms < $1 AND slot_is_here(slot)";
 const LIST: &str = "SELECT * FROM list_reports($1, $2, $3, $4, $5, $6, $7)";
 /// Uses the partition's index on (conversation_id, sender_id, temp_id). A message that was deleted since the removal
 /// began is listed: an earlier attempt may have deleted it without counting it.
@@ -78,7 +80,22 @@ pub struct RemovalCursor {
     pub after: Option<String>,
 }
 
+/// Reports and held messages that wait for a moderator.
+pub struct OpenReports {
+    pub count: u64,
+    pub oldest_at_ms: i64,
+}
+
 impl Store {
+    /// Those that were filed before this time, if there are any.
+    pub async fn open_reports(&self, before_ms: i64) -> Result<Option<OpenReports>, StoreError> {
+        let client = self.reader().await?;
+        let row = timeout(REPLY_TIMEOUT, client.query_one(OPEN, &[&before_ms])).await;
+        let row = row.map_err(|_| StoreError::Unavailable(None))??;
+        let count = counter(row.try_get(0)?);
+        Ok(row.try_get::<_, Option<i64>>(1)?.map(|oldest_at_ms| OpenReports { count, oldest_at_ms }))
+    }
+
     /// Returns a row, and the hash of the payload that it was filed with.
     pub async fn case(&self, slot: Slot, epoch: Epoch, id: ReportId) -> Result<Option<(Case, i64)>, StoreError> {
         let rows = self.ask(Query::Reports, BY_ID, &self.claim(slot, epoch).and(&[&report_column(id)])).await?;

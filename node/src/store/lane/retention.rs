@@ -15,6 +15,7 @@ use crate::store::{
 const EXPIRE: &str = "SELECT disappeared, expired, removed, next_ms, rooms_with_expired_grants($5, $7) \
      FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
 const SETTLE: &str = "SELECT settle_files($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
+const RELEASE: &str = "SELECT release_uploads($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
 /// The append statement followed by `commit_expiry`. Postgres calls the functions from left to right.
 static APPEND: LazyLock<String> =
@@ -108,13 +109,27 @@ impl LaneConnection {
 
     /// Forgets released files of one slot.
     pub async fn settle_files(&mut self, owned: (Slot, Epoch), files: &[ReleasedFile]) -> Result<(), StoreError> {
+        self.write_files(SETTLE, owned, files).await
+    }
+
+    /// Records released files of one slot.
+    pub async fn release_files(&mut self, owned: (Slot, Epoch), files: &[ReleasedFile]) -> Result<(), StoreError> {
+        self.write_files(RELEASE, owned, files).await
+    }
+
+    async fn write_files(
+        &mut self,
+        statement: &'static str,
+        owned: (Slot, Epoch),
+        files: &[ReleasedFile],
+    ) -> Result<(), StoreError> {
         let params: [&(dyn ToSql + Sync); 4] = [
             &collect(files, |it| conversation_column(it.conversation)),
             &collect(files, |it| column(it.seq.get())),
             &collect(files, |it| it.key.as_str()),
             &collect(files, |it| it.released_at_ms),
         ];
-        self.ask_for_slot(SETTLE, owned, &params).await.map(drop)
+        self.ask_for_slot(statement, owned, &params).await.map(drop)
     }
 
     /// Commits a batch together with its timers and expiries. `of_batch` are the parameters of [`append::STATEMENT`].

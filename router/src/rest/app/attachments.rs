@@ -9,8 +9,8 @@ use crate::rest::{
     extract::{Body, Path, Query},
     params::{ActingParams, AttachmentPath, FilePath},
     user::attachments::{
-        AnnouncedAttachment, AttachmentLink, NewAttachment, UploadedAttachment, announce, available, complete, link,
-        message,
+        AnnouncedAttachment, AttachmentLink, NewAttachment, UploadedAttachment, announce, announced, available,
+        complete, link, message,
     },
 };
 
@@ -25,7 +25,7 @@ pub async fn announce_attachment_as_app(
     Query(acting): Query<ActingParams>,
     Body(body): Body<NewAttachment>,
 ) -> Result<(StatusCode, Json<AnnouncedAttachment>), Problem> {
-    announce(&app.ask(), acting.as_user.unwrap_or(APP), body)
+    announce(&app.ask(), acting.as_user.unwrap_or(APP), body).map(announced)
 }
 
 /// Complete an upload

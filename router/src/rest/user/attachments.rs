@@ -4,9 +4,13 @@ use std::collections::BTreeMap;
 
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{AttachmentId, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, Command, ErrorCode, FileAttachment, HistoryPage, HistoryQuery};
+use tertulia_wire::{
+    client::{ClientEventKind, Command, ErrorCode, FileAttachment, HistoryPage, HistoryQuery},
+    cluster::LEVEL,
+};
 use utoipa::ToSchema;
 
 use crate::{
@@ -80,15 +84,19 @@ pub async fn announce_attachment(
     available(&ask)?;
     ask.count(LimitKey::of_user(user.id(), Action::Upload)).await?;
     let size_bytes = body.size_bytes;
-    let announced = announce(&ask, user.id(), body)?;
+    let upload = announce(&ask, user.id(), body)?;
     ask.limits.admit_upload(user.id(), size_bytes).await.map_err(|limited| ask.refused_by(limited))?;
-    Ok(announced)
+    if ask.routes.level() >= LEVEL {
+        ask.routes.ask(Key::User(user.id()), upload.release(user.id()), ask.deadline, ask.trace).await?;
+    }
+    Ok(announced(upload))
 }
 
 /// Complete an upload
 ///
 /// Checks that the file matches its announcement, and makes it immutable. Returns the attachment to put in a message,
-/// with its `receipt`. Repeating the request with the same id and name returns the same attachment at any time.
+/// with its `receipt`. Repeating the request with the same id and name returns the same attachment while the file exists.
+/// A file that is not sent within seven days is deleted.
 #[utoipa::path(post, path = "/v1/attachments/{attachment_id}/complete", tag = "Attachments", params(AttachmentPath),
     request_body = UploadedAttachment,
     responses((status = 200, description = "The attachment to include in a message", body = FileAttachment)))]
@@ -115,18 +123,17 @@ pub async fn get_attachment(user: AsUser, Path(path): Path<FilePath>) -> Result<
 
 // The functions below are shared with the back end's routes.
 
-pub fn announce(
-    ask: &ClusterAccess<'_>,
-    user: UserId,
-    body: NewAttachment,
-) -> Result<(StatusCode, Json<AnnouncedAttachment>), Problem> {
+pub fn announce(ask: &ClusterAccess<'_>, user: UserId, body: NewAttachment) -> Result<Upload, Problem> {
     let NewAttachment { filename, content_type, size_bytes } = body;
     let wanted = UploadRequest { filename, content_type, size_bytes };
-    let upload = available(ask)?.announce(user, &wanted, unix_ms(), rand::random())?;
-    let Upload { id, url, headers, expires_at_ms, ticket } = upload;
+    Ok(available(ask)?.announce(user, &wanted, unix_ms(), rand::random())?)
+}
+
+pub fn announced(upload: Upload) -> (StatusCode, Json<AnnouncedAttachment>) {
+    let Upload { id, url, headers, expires_at_ms, ticket, .. } = upload;
     let headers = headers.into_iter().collect();
     let announced = AnnouncedAttachment { attachment_id: id, upload_url: url, headers, expires_at_ms, ticket };
-    Ok((StatusCode::CREATED, Json(announced)))
+    (StatusCode::CREATED, Json(announced))
 }
 
 pub async fn complete(

@@ -364,14 +364,25 @@ pub mod retention {
     family_answers!(CallReply::Retention(RetentionReply));
 
     calls! {
-        /// Calls about the files of removed messages. Each covers all slots that the called node serves.
+        /// Calls about files that may have no message.
         pub enum RetentionCall in Call::Retention {
-            /// Answered by `ReleasedFiles` or `StillLooking`.
+            /// Covers all slots that the called node serves. Answered by `ReleasedFiles` or `StillLooking`.
             ReleasedFiles -> RetentionReply
                 => { from: ROUTERS, rate: None, users: [] }
             /// Lets the node stop tracking these files: each was deleted from the bucket, or is still in use.
-            SettleFiles(files: Vec<ReleasedFile> as SettleFiles) -> RetentionReply::SettleFiles
+            SettleFiles(files: Vec<ReleasedFile> as SettleFiles) -> RetentionReply::Done
                 => { from: ROUTERS, rate: None, users: [] }
+            /// Has these files deleted after `at_ms`, unless a message names them then. It goes to the owner of the
+            /// uploader's slot.
+            ReleaseFiles { uploader: UserId, keys: Vec<String>, at_ms: i64 } -> RetentionReply::Done
+                => { from: ROUTERS | OPERATORS, level: LEVEL, rate: None, users: [] }
+            /// Those files in a page of the bucket that no message names. It goes to the owner of [`LISTING_SLOT`].
+            /// Answered by `UnusedFiles` or `StillLooking`.
+            UnusedFiles { from: Option<String> } -> RetentionReply
+                => { from: OPERATORS, level: LEVEL, rate: None, users: [] }
+            /// In response to `Notice::ListFiles`: the page, or why the router has none.
+            ListedFiles { from: Option<String>, page: Result<FilePage, String> } -> RetentionReply::Done
+                => { from: ROUTERS, level: LEVEL, rate: None, users: [] }
         }
     }
 }
