@@ -26,7 +26,7 @@ after(() => browser.close());
 /** A picture of one pixel. */
 const PNG = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==";
 
-const LOCATED_PHOTO = `${import.meta.dirname}/../../client/typescript/tests/located/photo.jpg`;
+const LOCATED_PHOTO = `${import.meta.dirname}/../../client/vectors/located/photo.jpg`;
 
 /** Ana has her conversation with Bruno open. The test fails on any complaint of her console that it does not remove. */
 async function ofAnaAndBruno(context, options, prepare = (ana, bruno) => bruno.write(ana, "Hello")) {

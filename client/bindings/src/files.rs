@@ -26,6 +26,9 @@ pub struct NewFile {
     /// A ThumbHash in base64, to show while the image loads. Not sent with an encrypted file.
     #[uniffi(default = None)]
     pub placeholder: Option<String>,
+    /// Sends the coordinates in a photo, a video or a sound, which are erased otherwise.
+    #[uniffi(default = false)]
+    pub keep_location: bool,
 }
 
 /// The progress of one file of an unsent message.
@@ -66,11 +69,21 @@ pub struct MessageFile {
 
 impl From<NewFile> for tertulia_client::NewFile {
     fn from(it: NewFile) -> Self {
-        let NewFile { name, content_type, data: bytes, width, height, duration_ms, thumbnail, placeholder: _ } = it;
+        let NewFile {
+            name,
+            content_type,
+            data: bytes,
+            width,
+            height,
+            duration_ms,
+            thumbnail,
+            keep_location,
+            placeholder: _,
+        } = it;
         let thumbnail = thumbnail.map(|NewThumbnail { content_type, data: bytes, width, height }| {
             tertulia_client::NewThumbnail { content_type, bytes, width, height }
         });
-        Self { name, content_type, bytes, width, height, duration_ms, thumbnail }
+        Self { name, content_type, bytes, width, height, duration_ms, thumbnail, keep_location }
     }
 }
 

@@ -48,7 +48,8 @@ pub struct ClientOptions {
 #[derive(Debug, thiserror::Error, uniffi::Error)]
 pub enum TertuliaError {
     /// The call was rejected. `code` is an error code of the protocol, or `tampered` for a download, `mismatch` for a
-    /// safety number, `wrong_recovery_key` or `unreadable_backup`. `internal` is also a failure of the client itself.
+    /// safety number, `location_not_erased` for a damaged video, `wrong_recovery_key` or `unreadable_backup`. `internal`
+    /// is also a failure of the client itself.
     #[error("{code}: {reason}")]
     Refused { code: String, reason: String },
     /// The call needs the server, and there is no connection or no answer in time.
@@ -90,6 +91,7 @@ impl From<ClientError> for TertuliaError {
             ClientError::NotHere(reason) => Self::NotHere { reason: reason.to_owned() },
             ClientError::Closed => Self::Closed,
             ClientError::Tampered(_) => Self::refused("tampered", &error),
+            ClientError::LocationNotErased(_) => Self::refused("location_not_erased", &error),
             ClientError::NotTheSame(_) => Self::refused("mismatch", &error),
             ClientError::RecoveryKey(RecoveryKeyError::NotOne | RecoveryKeyError::OfAnother) => {
                 Self::refused("wrong_recovery_key", &error)

@@ -69,7 +69,7 @@ pub fn encrypt_file(new: NewFile) -> (EncryptedFile, Vec<u8>) {
         object.append(&mut bytes);
         EncryptedPart { content_type, size_bytes, sha256, width, height }
     };
-    let NewFile { name, content_type, bytes, width, height, duration_ms, thumbnail } = new;
+    let NewFile { name, content_type, bytes, width, height, duration_ms, thumbnail, keep_location: _ } = new;
     let thumbnail =
         thumbnail.map(|it| append(FilePart::Thumbnail, it.content_type, it.bytes, Some(it.width), Some(it.height)));
     let file = append(FilePart::File, content_type, bytes, width, height);

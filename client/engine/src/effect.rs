@@ -24,6 +24,8 @@ pub enum Effect {
     Send(CommandId, Command),
     /// Make an outbox command ready to send, by uploading its files and encrypting it as needed.
     Seal(Order),
+    /// Like `Seal`, for a message whose files the server no longer accepts. It fails with this error if the device lacks them.
+    UploadAgain(Order, ErrorReply),
     Notify(Notice),
 }
 

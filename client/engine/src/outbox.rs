@@ -100,6 +100,7 @@ pub enum SealFailure {
 struct Entry {
     command: OutboxCommand,
     attempts: u32,
+    was_uploaded_again: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -179,7 +180,7 @@ impl Outbox {
     fn put(&mut self, command: OutboxCommand, attempts: u32) {
         let (order, conversation) = (command.order, command.conversation);
         self.by_temp_id.insert((conversation, command.temp_id.clone()), order);
-        self.entries.insert(order, Entry { command, attempts });
+        self.entries.insert(order, Entry { command, attempts, was_uploaded_again: false });
         let queue = self
             .queues
             .entry(conversation)
@@ -276,6 +277,17 @@ impl Outbox {
         matches!(self.payload(order), Some(Payload::Unsealed(_)))
     }
 
+    /// Has a message in flight wait for its files again. Returns false for any other command, and the second time.
+    fn await_uploads(&mut self, order: Order) -> bool {
+        let is_underway = self.is_underway(order);
+        let is_first =
+            |entry: &&mut Entry| is_underway && entry.command.payload.is_message() && !entry.was_uploaded_again;
+        let Some(entry) = self.entries.get_mut(&order).filter(is_first) else { return false };
+        entry.was_uploaded_again = true;
+        entry.command.payload = Payload::Unsealed(UnsealedKind::Message);
+        true
+    }
+
     pub fn sealed(&mut self, order: Order, command: Command) {
         let Some(entry) = self.entries.get_mut(&order) else { return };
         entry.command.payload = Payload::Ready(Box::new(command));
@@ -331,6 +343,11 @@ impl Outbox {
 /// Whether an error comes from a limit that is counted by the day.
 pub fn is_daily_limit(error: &ErrorReply) -> bool {
     error.code == ErrorCode::RateLimited && error.retry_after_ms.is_some_and(|wait_ms| wait_ms > DAILY_LIMIT_WAIT_MS)
+}
+
+/// Whether a file has been deleted since its upload, or the cluster's receipt key has changed.
+fn refuses_receipt(error: &ErrorReply) -> bool {
+    error.code == ErrorCode::BadRequest && error.message.starts_with("`data.attachments.receipt`")
 }
 
 impl Engine {
@@ -439,6 +456,9 @@ impl Engine {
             {
                 self.outbox.withdraw(order);
                 step.changes.push(Change::Settled { order });
+            }
+            Reply::Error(error) if refuses_receipt(&error) && self.outbox.await_uploads(order) => {
+                step.effects.push(Effect::UploadAgain(order, error));
             }
             Reply::Error(error) => {
                 let entry = self.outbox.entries.get(&order);

@@ -1,7 +1,11 @@
 """Files in the outbox and the push registration, against a real cluster that has no bucket."""
 
+from pathlib import Path
+
 import tertulia
 from conftest import eventually, login
+
+LOCATED = Path(__file__).parents[2] / "vectors/located"
 
 
 def test_a_queued_file_and_a_push_registration_survive_a_restart(phone):
@@ -21,3 +25,15 @@ def test_a_queued_file_and_a_push_registration_survive_a_restart(phone):
     assert ana.message(message).error == "attachments are not enabled on this cluster"
     assert (ana.download(message, 0), ana.placeholder(message, 0)) == (b"pixels", "ab+/")
     eventually("the registration", lambda: ana.push_status() == tertulia.PushStatus.REGISTERED())
+
+
+def test_a_photo_loses_its_coordinates_unless_it_keeps_its_location(phone):
+    ana = phone("located-ana")
+    direct = ana.direct(login("located-bea")["user"]["user_id"])
+    photo = (LOCATED / "photo.jpg").read_bytes()
+    files = [
+        tertulia.NewFile(name="a.jpg", content_type="image/jpeg", data=photo),
+        tertulia.NewFile(name="b.jpg", content_type="image/jpeg", data=photo, keep_location=True),
+    ]
+    message = ana.queue_files(direct, tertulia.MessageDraft(), files)
+    assert [ana.download(message, index) for index in (0, 1)] == [(LOCATED / "erased/photo.jpg").read_bytes(), photo]

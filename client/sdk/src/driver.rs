@@ -419,6 +419,7 @@ impl Driver {
             Effect::Open => self.open(),
             Effect::Close => self.disconnect(),
             Effect::Seal(order) => self.prepare(order),
+            Effect::UploadAgain(order, error) => self.upload_again(order, error),
             Effect::Notify(notice) => self.notify(notice),
             Effect::Commit(_) | Effect::Send(..) => {}
         }

@@ -34,6 +34,7 @@ mod encryption;
 mod fault;
 mod keys;
 mod live;
+mod location;
 mod recovery;
 mod removal;
 mod socket;
@@ -46,6 +47,7 @@ pub use changes::{Changes, ClientEvent};
 pub use client::{ASK_LIMIT, Client, ClientError, GroupMember, Options, TokenSource};
 pub use client::{DeviceRegistration, FILE_BYTES_MAX, MessageFile, StreamWriter, THUMBNAIL_BYTES_MAX, Upload};
 pub use live::Signals;
+pub use location::LocationNotErased;
 pub use recovery::BackupReplacement;
 pub use removal::DeviceRemoval;
 pub use tertulia_client_encryption::{

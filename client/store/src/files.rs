@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_client_engine::Order;
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
-    client::{Command, FileAttachment, MessageContent},
+    client::{Command, FileAttachment, HasContent, MessageContent},
     franking::EncryptedFile,
 };
 
@@ -35,6 +35,8 @@ pub struct NewFile {
     pub duration_ms: Option<u64>,
     /// A small preview that the app has made. Only encrypted files have one.
     pub thumbnail: Option<NewThumbnail>,
+    /// Sends the coordinates in a photo, a video or a sound, which are erased otherwise.
+    pub keep_location: bool,
 }
 
 /// The preview of a file to send.
@@ -192,6 +194,7 @@ fn file_of(row: &Row<'_>) -> rusqlite::Result<NewFile> {
         height: row.get("height")?,
         duration_ms: row.get::<_, Option<Count>>("duration_ms")?.map(|it| it.0),
         thumbnail,
+        keep_location: false,
     })
 }
 
@@ -203,6 +206,38 @@ impl Store {
     pub fn set_uploading(&mut self, Order(order): Order, uploading: &Uploading) -> Result<(), StoreError> {
         self.connection.execute(SET_UPLOADING, (order, Json(uploading)))?;
         Ok(())
+    }
+
+    /// Takes a refused message back to before its uploads, and before its encryption. Returns false if the outbox has no
+    /// files of it.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn upload_again(&mut self, order: Order) -> Result<bool, StoreError> {
+        let mut stand_ins = Vec::new();
+        for queued in self.reads().queued_files(order)? {
+            stand_ins.extend(self.reads().queued_file(order, queued.index)?.as_ref().map(NewFile::stand_in));
+        }
+        let find = "SELECT command, message_id FROM outbox JOIN messages USING (conversation_id, temp_id) \
+                    WHERE place = ?1 AND seq IS NULL";
+        let read = |row: &Row<'_>| Ok((row.get::<_, String>(0)?, MessageId(row.get(1)?)));
+        let found = self.connection.query_row(find, [order.0], read).optional()?;
+        let Some((text, id)) = found.filter(|_| !stand_ins.is_empty()) else { return Ok(false) };
+        let Command::Send(mut message) = from_text(&text)? else { return Ok(false) };
+        let uploading = Uploading { encrypts: message.ciphertext.is_some(), done: Vec::new() };
+        if uploading.encrypts {
+            message = message.with_content(self.reads().content(id)?);
+        }
+        message.attachments.truncate(message.attachments.len().saturating_sub(stand_ins.len()));
+        message.attachments.extend(stand_ins);
+        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        let show = "UPDATE messages SET extra = json_set(extra, '$.attachments', json(?2)), ciphertext = NULL, nonce = NULL, \
+                        tag = NULL, key_version = NULL, algorithm = NULL WHERE message_id = ?1";
+        transaction.execute(show, (id.0, Json(&message.attachments)))?;
+        let again = "UPDATE outbox SET command = ?2, sealed = 0, uploading = ?3 WHERE place = ?1";
+        transaction.execute(again, (order.0, to_text(&Command::Send(message)), Json(uploading)))?;
+        transaction.commit()?;
+        Ok(true)
     }
 
     /// Replaces a message's stand-ins with its uploaded files. Returns the command, unless it must be encrypted first.

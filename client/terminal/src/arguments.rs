@@ -74,6 +74,9 @@ pub struct SendArgs {
     /// Attach a file, encrypted if the conversation is; can be repeated, and waits in the outbox while offline
     #[arg(long, value_name = "PATH")]
     pub file: Vec<PathBuf>,
+    /// Send the coordinates in photos, videos and sound, which are erased otherwise
+    #[arg(long, requires = "file")]
+    pub keep_location: bool,
     /// Send only if this is still the conversation's newest message_no
     #[arg(long, value_name = "NUMBER")]
     pub if_last_message_no: Option<u64>,

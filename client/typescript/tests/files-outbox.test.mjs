@@ -269,3 +269,34 @@ test("stopping waits until a photo that is being copied, and the text behind it,
   await client.stop();
   assert.match(stored(), /photo\.jpg.*behind/);
 });
+
+const GONE = { error: { code: "bad_request", message: "`data.attachments.receipt`: deleted", retryable: false } };
+
+test("a file that is gone when its message is sent is uploaded again, and the message keeps its place", async (t) => {
+  const { online, answers, bucket, chat, sent, steps } = await restStage(t);
+  answers["dm:send"] = ({ attachments }) => (attachments?.[0].key === "A1" ? (bucket.delete("A1"), GONE) : undefined);
+  const client = await online();
+  const item = await send(client, photo("one"), photo("two"));
+  await client.send(client.direct(ANA), "after");
+  await drained(client);
+  assert.deepEqual([sent(), chat.events[0].temp_id], [[["one", "two"], "after"], item.data.temp_id]);
+  assert.equal(steps().filter((it) => it === "put").length, 3);
+});
+
+test("a message fails if its receipts are refused twice", async (t) => {
+  const { online, answers } = await restStage(t);
+  answers["dm:send"] = () => GONE;
+  assert.equal(await failure(await send(await online(), photo("one"))), "bad_request");
+});
+
+test("a forward and an edit name the message in a receipt that was stored without it", async (t) => {
+  const { open, commit } = await restStage(t);
+  const old = "0a".repeat(32);
+  const attachments = [old, "new.C.7"].map((receipt) => ({ key: receipt, name: "a.jpg", receipt }));
+  const [client, message] = [await open(), commit({ attachments })];
+  const chat = client.direct(ANA);
+  for (const { data } of [await client.forward(chat, message), await client.edit(chat, message, "a caption")]) {
+    const receipts = data.attachments.map((it) => it.receipt);
+    assert.deepEqual(receipts, [`${old}.${message.conversation_id}.${message.seq}`, "new.C.7"]);
+  }
+});

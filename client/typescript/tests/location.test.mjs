@@ -1,8 +1,7 @@
-// The files in `located` are a grey gradient, to which ExifTool added 40.41689° N, 3.70346° W and the camera "Pinhole".
-// FFmpeg wrote the two silent sounds, with that position and with 0° N, 0° W.
+// client/vectors/README.md describes the files in `located`.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 import { crc32, deflateSync } from "node:zlib";
 
@@ -11,7 +10,8 @@ import { locationPatches, withoutLocation } from "../src/location/index.js";
 import { ANA } from "./support/events.mjs";
 import { restStage } from "./support/rest.mjs";
 
-const read = (name) => readFileSync(new URL(`located/${name}`, import.meta.url));
+const FOLDER = new URL("../../vectors/located/", import.meta.url);
+const read = (name) => readFileSync(new URL(name, FOLDER));
 const erased = async (bytes, type = "") =>
   Buffer.from(await (await withoutLocation(new Blob([bytes], { type }))).arrayBuffer());
 
@@ -45,6 +45,14 @@ for (const name of ["photo.jpg", "photo.png", "photo.webp", "photo.heic"]) {
       assert.equal((await erased(whole.subarray(0, length))).length, length);
   });
 }
+
+test("each file that is shared with the Rust client loses its coordinates, or is refused", async () => {
+  const accepted = readdirSync(new URL("erased", FOLDER));
+  for (const name of readdirSync(FOLDER).filter((it) => it !== "erased")) {
+    const expected = accepted.includes(name) ? read(`erased/${name}`) : "location_not_erased";
+    assert.deepEqual(await erased(read(name)).catch((error) => error.code), expected, name);
+  }
+});
 
 test("coordinates are found wherever they lie in a large photo", async () => {
   const photo = read("photo.jpg");
@@ -154,7 +162,7 @@ test("sound recordings and photos inside videos lose their coordinates", async (
   }
   assert.deepEqual(
     await erased(read("sound.opus")),
-    read("sound-at-zero.opus"),
+    read("erased/sound.opus"),
     "the checksums are those of an encoder",
   );
 });

@@ -98,3 +98,18 @@ test("a tampered file is not cached, and content that the server adds is flagged
   await assert.rejects(again.client.files.uri(event, 0), { code: "tampered" });
   await eventually("the download to be removed", () => folder.size === 0);
 });
+
+test("a file that is uploaded again gets a new ciphertext, which names it", async (t) => {
+  const stage = await Stage.open(t);
+  const folder = new Map();
+  const [ana, bea] = [await stage.app("ana", { folder: new Map() }), await stage.app("bea", { folder })];
+  const { intercept } = stage.server;
+  stage.server.intercept = (type, data, session) => {
+    if (type !== "dm:send") return intercept(type, data, session);
+    stage.server.intercept = intercept;
+    stage.bucket.delete(data.attachments[0].key);
+    return { error: { code: "bad_request", message: "`data.attachments.receipt`: deleted", retryable: false } };
+  };
+  await ana.client.send(ana.with(bea), { files: [photo] });
+  assert.equal(await contentOf(bea, folder, (await newest(bea, ana)).event, 0), "secret bytes of secret.jpg");
+});

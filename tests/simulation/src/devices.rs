@@ -333,6 +333,7 @@ impl World {
                 }
             }
             Effect::Seal(order) => self.device_seals(id, order),
+            Effect::UploadAgain(..) => unreachable!("simulated messages have no files"),
             Effect::Notify(_) | Effect::Commit(_) => {}
         }
     }

@@ -129,6 +129,9 @@ impl Client {
         // The server keeps `app_data` and `locked`, and refuses them from a user.
         (content.content, content.app_data, content.locked) = (Some(text.to_owned()), None, false);
         (content.markdown, content.parts, content.answer) = (false, None, None);
+        if let Some(seq) = self.message(id)?.and_then(|it| it.seq) {
+            super::files::name_source(&mut content.attachments, conversation, seq);
+        }
         let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
         self.enqueue(conversation, Command::Edit(edit)).map(|_| ())
     }

@@ -4,7 +4,7 @@ use tertulia_client_encryption::{EncryptionError, NotTheSame, RecoveryKeyError, 
 use tertulia_client_store::{EnqueueError, StoreError};
 use tertulia_wire::client::ErrorReply;
 
-use crate::{changes::Closed, encryption::RestError};
+use crate::{changes::Closed, encryption::RestError, location::LocationNotErased};
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
@@ -29,6 +29,8 @@ pub enum ClientError {
     NotTheSame(#[from] NotTheSame),
     #[error(transparent)]
     Tampered(#[from] Tampered),
+    #[error(transparent)]
+    LocationNotErased(#[from] LocationNotErased),
     #[error("HTTP request failed")]
     Http(#[from] reqwest::Error),
     #[error("cannot access the key file")]

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tertulia_client_encryption::{FilePart, NewFile, decrypt_file, encrypt_file};
 use tertulia_client_store::{ENCRYPTED_FILE_TYPE, Message, MessageId, is_encrypted_file};
-use tertulia_shard_map::ConversationId;
+use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::{
     client::{ErrorCode, ErrorReply, FileAttachment, SendMessage},
     franking::EncryptedFile,
@@ -18,6 +18,7 @@ use super::{Client, ClientError};
 use crate::{
     clock::now_ms,
     encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_TIMEOUT},
+    location::erase_locations,
 };
 
 /// The largest file that is sent or downloaded, with its thumbnail. The cluster's own limit is usually lower.
@@ -74,14 +75,16 @@ impl Client {
     /// [`queue_files`](Self::queue_files), this needs a connection and never stores the files on the device.
     ///
     /// # Errors
-    /// If there is no connection, the server refuses a file, or as for [`send`](Self::send). No message is sent then.
+    /// If there is no connection, the server refuses a file, or as for [`queue_files`](Self::queue_files). No message is
+    /// sent then.
     pub fn send_files(
         &self,
         conversation: ConversationId,
         mut message: SendMessage,
-        files: Vec<NewFile>,
+        mut files: Vec<NewFile>,
     ) -> Result<MessageId, ClientError> {
         self.check_files(conversation, &message, &files)?;
+        erase_locations(&mut files)?;
         let encrypts = self.encrypts(conversation)?;
         let mut encrypted = Vec::new();
         for file in files {
@@ -89,7 +92,7 @@ impl Client {
                 let (described, object) = encrypt_file(file);
                 encrypted.push((self.upload("encrypted".into(), ENCRYPTED_FILE_TYPE.into(), object)?, described));
             } else {
-                let NewFile { name, content_type, bytes, width, height, duration_ms, thumbnail: _ } = file;
+                let NewFile { name, content_type, bytes, width, height, duration_ms, .. } = file;
                 let uploaded = self.upload(name, content_type, bytes)?;
                 message.attachments.push(FileAttachment { width, height, duration_ms, ..uploaded });
             }
@@ -159,7 +162,10 @@ impl Client {
         if self.is_uploading(id)? {
             return Err(ClientError::NotHere("the message's files are not uploaded yet"));
         }
-        let (message, keys) = self.with_file_keys(id)?;
+        let (mut message, keys) = self.with_file_keys(id)?;
+        if let Some(seq) = message.seq {
+            name_source(&mut message.content.attachments, message.conversation, seq);
+        }
         let forward = |attachment: FileAttachment| match key_of(&keys, &attachment) {
             Some(_) if !self.encrypts(to)? => {
                 Err(ClientError::NotHere("an encrypted file can be forwarded only to an encrypted conversation"))
@@ -229,6 +235,14 @@ impl Client {
 }
 
 const NO_KEY: &str = "the file cannot be decrypted on this device";
+
+/// Adds their message to receipts that name none, as those from 0.6.0. The server forwards a file only from a message
+/// that the user can read.
+pub(super) fn name_source(files: &mut [FileAttachment], conversation: ConversationId, seq: Seq) {
+    for receipt in files.iter_mut().filter_map(|file| file.receipt.as_mut()).filter(|it| !it.contains('.')) {
+        *receipt = format!("{receipt}.{conversation}.{seq}");
+    }
+}
 
 fn key_of<'a>(keys: &'a [EncryptedFile], attachment: &FileAttachment) -> Option<&'a EncryptedFile> {
     keys.iter().find(|file| file.attachment_key == attachment.key)

@@ -7,7 +7,7 @@ use tertulia_wire::client::{Command, SendMessage};
 use ulid::Ulid;
 
 use super::{Client, ClientError, MessageFile};
-use crate::driver::Request;
+use crate::{driver::Request, location::erase_locations};
 
 /// The progress of one file of an unsent message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,14 +27,16 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::OutboxFull`] above [`OUTBOX_FILE_BYTES_MAX`](crate::OUTBOX_FILE_BYTES_MAX), if a file is too
-    /// large, or as for [`send`](Self::send). If the cluster refuses a file, the message fails later.
+    /// large, [`ClientError::LocationNotErased`], or as for [`send`](Self::send). If the cluster refuses a file, the message
+    /// fails later.
     pub fn queue_files(
         &self,
         conversation: ConversationId,
         message: SendMessage,
-        files: Vec<NewFile>,
+        mut files: Vec<NewFile>,
     ) -> Result<MessageId, ClientError> {
         self.check_files(conversation, &message, &files)?;
+        erase_locations(&mut files)?;
         let command = Command::Send(self.addressed(conversation, message)?);
         let (_, message) = self.enqueue_with(conversation, command, Ulid::generate().to_string(), files)?;
         message.ok_or(ClientError::NotHere("internal error: the message has no id"))

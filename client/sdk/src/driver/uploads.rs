@@ -89,6 +89,16 @@ impl Driver {
         }
     }
 
+    /// Uploads the files of a message again, or lets it fail with the server's error if the outbox lacks them.
+    pub(super) fn upload_again(&mut self, order: Order, error: ErrorReply) {
+        match self.store.upload_again(order) {
+            Ok(true) => return self.prepare(order),
+            Ok(false) => {}
+            Err(cause) => self.announcer.notify(ClientEvent::StorageFailed { reason: explain(&cause) }),
+        }
+        self.uploads.fail(order, SealFailure::Never(error));
+    }
+
     /// Starts the uploads that are due, and returns the inputs for the engine.
     pub(super) fn advance_uploads(&mut self) -> Vec<Input> {
         // Check running uploads first, because a cancelled one frees a slot for a waiting one.
@@ -204,7 +214,7 @@ async fn upload(server: Server, file: NewFile, encrypts: bool, progress: Progres
         let attachment = server.upload("encrypted", ENCRYPTED_FILE_TYPE, object, progress, UPLOAD_TIMEOUT).await?;
         return Ok(Uploaded { attachment, encrypted: Some(described) });
     }
-    let NewFile { name, content_type, bytes, width, height, duration_ms, thumbnail: _ } = file;
+    let NewFile { name, content_type, bytes, width, height, duration_ms, .. } = file;
     let stored = server.upload(&name, &content_type, bytes, progress, UPLOAD_TIMEOUT).await?;
     Ok(Uploaded { attachment: FileAttachment { width, height, duration_ms, ..stored }, encrypted: None })
 }

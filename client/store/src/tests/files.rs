@@ -24,6 +24,7 @@ fn photo() -> NewFile {
         height: Some(30),
         duration_ms: Some(7),
         thumbnail: Some(thumbnail),
+        keep_location: false,
     }
 }
 

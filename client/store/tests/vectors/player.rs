@@ -239,6 +239,7 @@ impl Player {
                 };
                 self.inputs.push_back(input);
             }
+            Effect::UploadAgain(..) => unreachable!("no vector has a file that is gone"),
             Effect::Notify(Notice::Connection(connection)) => self.connection = connection,
             Effect::Send(..) | Effect::Notify(_) => {}
         }

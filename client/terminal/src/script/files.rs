@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use tertulia_client::{DecryptState, FILE_BYTES_MAX, FilePart, NewFile, Seq};
 
 use super::{POLL_INTERVAL, ScriptSession, next};
-use crate::arguments::{AccountArgs, DownloadArgs};
+use crate::arguments::{AccountArgs, DownloadArgs, SendArgs};
 
 /// Media types by extension. A cluster refuses most others unless they are encrypted.
 const TYPES: [(&str, &str); 10] = [
@@ -28,7 +28,7 @@ const TYPES: [(&str, &str); 10] = [
     ("webp", "image/webp"),
 ];
 
-pub fn read(path: &Path) -> anyhow::Result<NewFile> {
+pub fn read(path: &Path, arguments: &SendArgs) -> anyhow::Result<NewFile> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
@@ -36,7 +36,7 @@ pub fn read(path: &Path) -> anyhow::Result<NewFile> {
     let known = TYPES.iter().find(|(end, _)| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(end)));
     let content_type = known.map_or("application/octet-stream", |(_, media_type)| media_type).to_owned();
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    Ok(NewFile { name, content_type, bytes, ..NewFile::default() })
+    Ok(NewFile { name, content_type, bytes, keep_location: arguments.keep_location, ..NewFile::default() })
 }
 
 pub fn download(account: &AccountArgs, arguments: &DownloadArgs) -> anyhow::Result<ExitCode> {

@@ -20,7 +20,7 @@ use crate::{
 
 pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitCode> {
     let text = words(&arguments.text)?;
-    let files = arguments.file.iter().map(|path| files::read(path)).collect::<Result<Vec<_>, _>>()?;
+    let files = arguments.file.iter().map(|path| files::read(path, arguments)).collect::<Result<Vec<_>, _>>()?;
     if text.is_empty() && files.is_empty() {
         return Err(Misuse("the message is empty".into()).into());
     }

@@ -4,6 +4,7 @@ import { Answers } from "../answers/answers.js";
 import { APP_ID, checkedUser, directConversationId, isDirectBetween, userKey, userText, newUlid } from "../model/ids.js";
 import { excerpt, isMine, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
+import { withSource } from "../model/receipts.js";
 import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 import { timed } from "../model/disappear.js";
 import { memoryStorage } from "../storage/storage.js";
@@ -416,7 +417,8 @@ export class Client extends ClientBase {
     const text = contentOf(content ?? { content: message.content });
     // The `custom` of a plain message is its payload too.
     const copy = custom && message.ciphertext === undefined && !("custom" in text) && this.isEncrypted(conversation) ? { payload: custom } : {};
-    return this.send(conversation, { attachments: attachmentsOf(message), custom, ...copy, link, forwarded_from, ...text, ...WITHOUT_BACK_END_FIELDS }, options);
+    const fields = { attachments: attachmentsOf(message), custom, ...copy, link, forwarded_from, ...text, ...WITHOUT_BACK_END_FIELDS };
+    return this.send(conversation, { ...fields, attachments: withSource(fields.attachments, message) }, options);
   }
 
   /**

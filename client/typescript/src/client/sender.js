@@ -5,6 +5,7 @@ import { asError, failure } from "../errors.js";
 import { isDirectId } from "../model/ids.js";
 import { forWire } from "../model/placeholders.js";
 import { ADDITIONS } from "./groups.js";
+import { refusesReceipt } from "../model/receipts.js";
 import { patiently, report } from "./patience.js";
 import { Timers } from "./timers.js";
 
@@ -126,7 +127,11 @@ export class Sender {
     }
   }
 
-  async #send(/** @type {Outgoing} */ item) {
+  /**
+   * @param {Outgoing} item
+   * @returns {Promise<void>}
+   */
+  async #send(item, mayUploadAgain = true) {
     const { outbox, prepare, acked, failed, changed, reload } = this.#parts;
     await outbox.kept(item);
     let wasPlain = false;
@@ -149,6 +154,12 @@ export class Sender {
     } catch (thrown) {
       const error = asError(thrown);
       if (error.retryable !== false) throw error;
+      if (mayUploadAgain && item.uploads && refusesReceipt(error)) {
+        // Each upload is completed again, and repeated if its file is gone.
+        item.uploads = item.uploads.map((it) => ({ ...it, attachment: undefined, progress: 0 }));
+        await outbox.update(item);
+        return this.#send(item, false);
+      }
       // Another window may have sent it, with another ciphertext.
       if (error.code === "conflict") await reload();
       // An attempt from before the conversation was encrypted has arrived after all.

@@ -3,6 +3,7 @@
 
 import { CONTENT } from "../fields.generated.js";
 import { attachmentsOf } from "./placeholders.js";
+import { withSource } from "./receipts.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Reaction} Reaction */
@@ -62,7 +63,8 @@ export function withoutContent(event) {
  * @returns {import("../protocol.js").Content}
  */
 export function keptByEdit(message) {
-  return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders", "media"]), attachments: attachmentsOf(message) };
+  const attachments = withSource(attachmentsOf(message), message);
+  return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders", "media"]), attachments };
 }
 
 /** Whether a reaction has the form of a vote in a poll, such as `1. Pizza`. */

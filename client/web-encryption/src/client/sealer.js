@@ -34,7 +34,7 @@ const KEPT_MS = 24 * 60 * 60_000;
 
 /**
  * Commands that are encrypted and not yet acknowledged.
- * @returns {Promise<{ conversation: string, tempId: string, atMs: number, sealed: Sealed }[]>}
+ * @returns {Promise<{ conversation: string, tempId: string, atMs: number, sealed: Sealed, fileKeys?: string }[]>}
  */
 const sealedOf = (/** @type {Transaction} */ tx) => tx.record("sealed", []);
 
@@ -42,9 +42,14 @@ const sealedOf = (/** @type {Transaction} */ tx) => tx.record("sealed", []);
  * @param {Transaction} tx
  * @param {Draft} draft
  */
-async function sealedBefore(tx, { conversation, tempId }) {
-  return (await sealedOf(tx)).find((it) => it.conversation === conversation && it.tempId === tempId)?.sealed;
+async function sealedBefore(tx, draft) {
+  const all = (await sealedOf(tx)).filter((it) => it.conversation === draft.conversation && it.tempId === draft.tempId);
+  return all.find((it) => it.fileKeys === undefined || it.fileKeys === fileKeysOf(draft))?.sealed;
 }
+
+/** A ciphertext names its files, so a message whose files were uploaded again needs another. */
+const fileKeysOf = (/** @type {Draft} */ { files }) =>
+  /** @type {{ attachment_key: string }[]} */ (files).map((it) => it.attachment_key).join();
 
 export class Sealer {
   #parts;
@@ -211,8 +216,8 @@ export class Sealer {
  */
 async function sealAndKeep(tx, draft, members) {
   const sealed = await seal(tx, draft, members);
-  if (sealed)
-    (await sealedOf(tx)).push({ conversation: draft.conversation, tempId: draft.tempId, atMs: tx.nowMs, sealed });
+  const { conversation, tempId } = draft;
+  if (sealed) (await sealedOf(tx)).push({ conversation, tempId, atMs: tx.nowMs, sealed, fileKeys: fileKeysOf(draft) });
   return sealed;
 }
 

@@ -310,6 +310,7 @@ export class Stage {
       return { attachment_id, upload_url: `bucket:${attachment_id}`, headers: {} };
     },
     "POST attachments/*/complete": ({ id }) => {
+      if (!this.bucket.has(id)) return { code: "not_found", retryable: false };
       const size_bytes = this.bucket.get(id).length;
       return { key: id, name: "encrypted", content_type: "application/vnd.tertulia.encrypted", size_bytes };
     },

@@ -104,10 +104,7 @@ async fn app_data_and_files_survive_an_edit_and_a_forwarded_copy_has_no_app_data
         name: "lamp.jpg".into(),
         content_type: "image/jpg".into(),
         bytes: vec![1, 2, 3],
-        width: None,
-        height: None,
-        duration_ms: None,
-        thumbnail: None,
+        ..Default::default()
     };
     let mut link = Box::new(Link::new("https://example.org".into(), "A lamp".into()));
     link.picture = Some(0);
