@@ -11,3 +11,4 @@ pub mod retention;
 pub mod secrets;
 pub mod sign_outs;
 pub mod store_tls;
+pub mod unused_files;

@@ -233,3 +233,23 @@ async fn retention_by_message_count_continues_through_a_move_and_a_take_over() {
     assert_eq!((of_type("conversation"), of_type("message"), of_type("reaction")), (2, 3 + 5, 0), "{exported}");
     cluster.assert_no_errors();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn doctor_warns_of_a_report_that_has_been_open_for_days() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).long_timeouts();
+    let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
+    let spam = ana.send(bea.user(), "s", "spam").await;
+    let report =
+        json!({ "temp_id": "r", "conversation_id": spam.conversation_id, "message_id": spam.id, "reason": "spam" });
+    let report = rest(&cluster, "bea", "POST", "/v1/report/create", Some(report)).await;
+    let findings = || String::from_utf8(cluster.ctl(&["doctor"]).stdout).unwrap();
+    assert!(!findings().contains("open for"));
+    let older = "UPDATE report SET created_at_ms = created_at_ms - 4 * 86400000";
+    cluster.sql(1).await.execute(older, &[]).await.unwrap();
+    assert!(findings().contains("open for more than 3 days in store 1: 1, the oldest for 4 days"), "{}", findings());
+    let path = format!("/v1/app/reports/{}/resolution", report["report_id"].as_str().unwrap());
+    cluster.ask_as(API_KEY, Member::Router(1), "POST", &path, Some(r#"{"outcome": "dismissed"}"#)).await.unwrap();
+    assert!(!findings().contains("open for"));
+}
