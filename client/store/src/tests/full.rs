@@ -62,7 +62,11 @@ fn enqueue(store: &mut Store, text: &str, temp_id: &str) -> Result<Order, StoreE
 
 /// One store whose disk fills up, and one with enough room to compare it with.
 fn two_stores(folder: &tempfile::TempDir) -> [Store; 2] {
-    ["full.db", "roomy.db"].map(|name| Store::open(&folder.path().join(name), ANA).expect("it opens"))
+    ["full.db", "roomy.db"].map(|name| {
+        let mut store = Store::open(&folder.path().join(name), ANA).expect("it opens");
+        store.connection().execute("UPDATE sync_state SET installation = zeroblob(16)", []).expect("there is room");
+        store
+    })
 }
 
 #[test]
