@@ -25,7 +25,7 @@ export const understood = new Set();
 export class Eve {
   /** @type {Map<string, number>} When each rate limit that she has hit admits her again. */
   #limitedUntilMs = new Map();
-  /** Requests that have appended an event. */
+  /** Requests that have appended an event. She retries them now and then. */
   #appended = [];
   #world;
 
@@ -35,11 +35,16 @@ export class Eve {
     this.choices = new Choices(world);
   }
 
-  /** A random move, or the repetition of an earlier request: its answer may be older than a deletion. */
   async moveAtRandom() {
     const { random } = this.#world;
     if (this.#appended.length > 0 && random.chance(3)) return this.#request(...random.pick(this.#appended));
     return this.move(random.weighted(Object.entries(MOVES).map(([name, { weight }]) => ({ name, weight }))).name);
+  }
+
+  /** Retries what she has done to agents' answers in a conversation. The first replies had the answers' text. */
+  async retryIn({ id }) {
+    const isWanted = ([name, , data]) => data.conversation_id === id && ["decide", "retry an answer"].includes(name);
+    for (const request of this.#appended.filter(isWanted)) await this.#request(...request);
   }
 
   /** @param {string} name */

@@ -81,6 +81,8 @@ export class Message {
   mayBeGone = false;
   /** @type {string | undefined} The marker of its newest text, unless it is Eve's. */
   text;
+  /** @type {Person | undefined} Of an agent's answer: who may decide. */
+  approver;
 
   /** @param {Conversation} conversation */
   constructor(conversation, { id, seq, sender_id, timer, locked }) {

@@ -293,6 +293,7 @@ export const STEPS = {
     },
   },
   "an agent answers": {
+    weight: 2,
     async run(world) {
       const conversation = someConversation(world, isPlain);
       const approver = world.random.pick([world.model.eve, ...membersOf(world, conversation)]);
@@ -314,7 +315,11 @@ export const STEPS = {
   },
   "the back end deletes a conversation": {
     async run(world) {
-      const conversation = someConversation(world, (it) => it.pair || it.name === "order");
+      const isDeletable = (it) => it.pair || it.name === "order";
+      const decided = world.model.messages
+        .values()
+        .find((it) => it.approver === world.model.eve && !it.isGone && isDeletable(it.conversation));
+      const conversation = decided?.conversation ?? someConversation(world, isDeletable);
       if (!conversation) return;
       accepted(await world.app(`DELETE conversations/${conversation.id}`));
       world.model.delete(conversation);

@@ -40,6 +40,8 @@ async function play(world) {
       const about = [person?.name, (conversation ?? message?.conversation)?.name, message?.id].filter(Boolean);
       world.steps.push(`${world.steps.pop()}: ${about.join(", ") || "no occasion"}`);
     });
+    const { conversation } = eve.choices.occasion;
+    if (conversation?.isDeleted) await step(() => eve.retryIn(conversation));
     eve.choices.isTempted = true;
     for (const name of eve.choices.occasion.tempts ?? []) await step(() => eve.move(name));
     eve.choices.isTempted = false;

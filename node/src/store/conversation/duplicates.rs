@@ -12,11 +12,13 @@ use crate::store::{
     conversation_column, user_column,
 };
 
-/// Reads one slot, by the partition's index on (conversation_id, sender_id, temp_id).
+/// Reads one slot, by the partition's index on (conversation_id, sender_id, temp_id). The last column marks an edit
+/// in a deleted conversation, which may not be emptied yet. A decision is such an edit, and has another's text.
 const DUPLICATES: &str = sql!(concat!(
     "SELECT want.ord, ",
     record_columns!(),
-    ", e.payload_hash \
+    ", e.payload_hash, e.kind = @edit AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 \
+         AND c.id = e.conversation_id AND c.deleted_seq > e.seq OFFSET 0) \
      FROM unnest($2::uuid[], $3::uuid[], $4::text[]) WITH ORDINALITY AS want (conversation, sender, temp_id, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation \
                    AND x.sender_id = want.sender AND x.temp_id = want.temp_id) e ON true"
@@ -50,8 +52,14 @@ impl Store {
                 column_of(keys, |key| key.temp_id.to_owned()),
             ]
         };
-        let read =
-            |row: &Row| Ok(StoredEvent { record: record(row, 1)?, payload_hash: row.try_get(1 + RECORD_COLUMNS)? });
+        let read = |row: &Row| {
+            let mut record = record(row, 1)?;
+            let is_deleted: bool = row.try_get(2 + RECORD_COLUMNS)?;
+            if is_deleted {
+                record.body.clear();
+            }
+            Ok(StoredEvent { record, payload_hash: row.try_get(1 + RECORD_COLUMNS)? })
+        };
         self.look_up(DUPLICATES, keys, |key| key.slot, columns, read).await
     }
 }
