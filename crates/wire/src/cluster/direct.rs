@@ -10,7 +10,8 @@ pub struct StrangersRead {
     pub others: Vec<UserId>,
     pub approach: Approach,
     /// Rooms that admit the user. The user may look up anybody who has written in them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// It is sent even if empty: fields go by position, so `named` would take its place.
+    #[serde(default)]
     pub rooms: Vec<ConversationId>,
     /// Conversations to search in addition to the user's newest ones. Each counts only if the user is in it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
