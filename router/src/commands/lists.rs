@@ -18,9 +18,9 @@ use tertulia_wire::{
         PreviewQuery, ReactionPage, ReactionsQuery, Reply, SyncPage,
     },
     cluster::{
-        BlocksRead, CallReply, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRead, InboxRow,
-        LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead,
-        UnreadSpan,
+        Approach, BlocksRead, CallReply, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRead,
+        InboxRow, LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal,
+        StrangersRead, SyncRead, UnreadSpan,
         call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX, PREVIEW_PAGE_BYTES, PREVIEW_TEXT_BYTES},
@@ -256,6 +256,11 @@ impl Steps<'_> {
             if !page.has_more {
                 break;
             }
+        }
+        // Writing to somebody does not show their presence.
+        if let (ConversationView::Direct { .. }, Some(user)) = (&record.view, reader.user()) {
+            let hidden = self.ask_about(StrangersRead::new(user, members.clone(), Approach::Contact)).await?;
+            members.retain(|member| !hidden.contains(member));
         }
         let mut user_ids =
             self.briefly().ask_owners(&members, Key::User, |users| call::list::Online { reader, users }).await.concat();

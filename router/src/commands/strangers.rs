@@ -83,7 +83,7 @@ impl Steps<'_> {
     }
 
     /// Asks the owner of the user's mailbox.
-    async fn ask_about(&self, mut read: StrangersRead) -> Result<Vec<UserId>, Failure> {
+    pub(super) async fn ask_about(&self, mut read: StrangersRead) -> Result<Vec<UserId>, Failure> {
         // The app, whose id is 0, is a stranger to nobody.
         read.others.retain(|other| *other != read.user && other.to_u128() != 0);
         read.others.sort_unstable();
