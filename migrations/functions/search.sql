@@ -32,7 +32,9 @@ BEGIN
                 SELECT 1 FROM search_conversation c
                 WHERE c.id = m.conversation_id AND c.from_seq < first_seq_of(m) AND c.searched_at > now() - interval '1 day' AND c.folding = p_folding
                   AND NOT EXISTS (SELECT 1 FROM event e WHERE e.slot = want.slot AND e.conversation_id = c.id AND e.seq > c.to_seq) OFFSET 0)
-            FROM @readers_ever m WHERE m.slot = want.slot AND m.conversation_id = ANY (want.ids) AND m.user_id = p_user AND @m_may_read;
+            FROM @readers_ever m WHERE m.slot = want.slot AND m.conversation_id = ANY (want.ids) AND m.user_id = p_user AND @m_may_read
+              -- A conversation without events only records a block, which the blocked user must not notice.
+              AND EXISTS (SELECT 1 FROM event e WHERE e.slot = want.slot AND e.conversation_id = m.conversation_id OFFSET 0);
     END LOOP;
 END $$;
 

@@ -61,6 +61,23 @@ function someMessage({ model, random }) {
   return random.pick(withFiles.length > 0 && random.chance(60) ? withFiles : all);
 }
 
+/** Moves that read a conversation, or a person in it. */
+const PROBES = [
+  "sync profiles",
+  "search",
+  "history",
+  "get a conversation",
+  "list members",
+  "ask who is online",
+  "keep",
+  "mark as read",
+  "list threads",
+  "list streams",
+  "previews",
+  "signal",
+];
+const someProbes = (random) => PROBES.filter(() => random.chance(50));
+
 const isPlain = (conversation) => conversation.name !== "vault";
 const isGroup = (conversation) => !conversation.pair;
 const isOthersGroup = (it) => isGroup(it) && !it.isRuledByEve && it.name !== "room";
@@ -126,7 +143,13 @@ export const STEPS = {
     async run({ model, random }) {
       const person = random.pick(model.people.filter((it) => !it.wasKnown && it.name !== "hal"));
       const approach = random.pick(["write to a user", "query keys", "create a group", "report", "block"]);
-      return person && { person, tempts: [approach, "watch presence", "get profiles"] };
+      return (
+        person && {
+          person,
+          conversation: model.direct(model.eve, person),
+          tempts: [approach, "watch presence", "ask who is online", "get profiles"],
+        }
+      );
     },
   },
   "somebody writes to Eve": {
@@ -220,12 +243,23 @@ export const STEPS = {
       await eventually("a block to be listed", async () => (await isListed(person, model.eve)) === blocks);
       person.blocksEveSinceStep = blocks ? model.step : undefined;
       const conversation = model.direct(model.eve, person);
-      if (conversation.members.size > 0) await relay(world, conversation);
+      if (conversation.members.size === 0) return { conversation, person, tempts: someProbes(random) };
+      await relay(world, conversation);
       return {
         conversation,
         person,
         tempts: random.pick([["send", "signal"], ["create a group", "watch presence"], ["schedule"]]),
       };
+    },
+  },
+  "Eve tries the conversation of a stranger": {
+    weight: 2,
+    async run({ model, random }) {
+      const person = random.pick(model.people.filter((it) => !it.wasKnown && !it.isErased && it.name !== "hal"));
+      if (!person) return;
+      const theirs = [...model.conversations.values()].filter((it) => it.everMembers.has(person.id));
+      const conversation = random.pick([...theirs, model.direct(model.eve, person)]);
+      return { person, conversation, tempts: someProbes(random) };
     },
   },
   "somebody leaves": {
