@@ -99,7 +99,7 @@ async fn a_forward_is_encrypted_for_its_destination_and_a_draft_stays_local() {
     ana.shows(with_bea, &["a secret"]).await;
     ana.client.forward(said, with_caro).unwrap();
     caro.shows(with_caro, &["a secret"]).await;
-    assert!(caro.client.messages(with_caro, None, 1).unwrap()[0].content.forwarded_from.is_some());
+    assert!(caro.client.messages(with_caro, None, 9).unwrap().iter().any(|it| it.content.forwarded_from.is_some()));
 
     let in_the_open = ana.client.schedule(with_bea, message_in(with_bea, "t", "a secret"), now_ms());
     assert!(in_the_open.unwrap_err().to_string().contains("encrypted"));

@@ -10,6 +10,7 @@ use tertulia_client::{
     protocol::{ReportReason, ReportTarget},
 };
 use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_wire::client::{ConversationChange, SettingsChange};
 
 use crate::encryption::messages::{Phone, contains};
 
@@ -126,12 +127,13 @@ async fn signed_device_approvals_and_member_additions_are_verified_by_other_user
     assert!(!verified(2).await.contains(&stranger.client.device_id()));
 
     let group = bea.client.create_group("two", vec![ana.user()]).unwrap();
-    bea.client.set_encrypted(group, true).unwrap();
+    let settings = Some(SettingsChange { encryption_on: Some(true), ..SettingsChange::default() });
+    bea.client.update_conversation(group, ConversationChange { settings, ..ConversationChange::default() }).unwrap();
     let created = event(&ana, group, |it| it.kind == ClientEventKind::Created).await;
     let by = eventually("the confirmation", async || ana.client.authorship(created.id).unwrap()).await;
     assert_eq!((by.device, by.is_verified), (bea.client.device_id(), true));
 
-    ana.client.set_encrypted(group, true).unwrap();
+    event(&ana, group, |it| it.kind == ClientEventKind::Updated).await;
     ana.client.send(group, "for verified devices").unwrap();
     tablet.shows(group, &["for verified devices"]).await;
     event(&stranger, group, |it| it.decrypt_state == DecryptState::KeyMissing).await;
