@@ -89,7 +89,15 @@ class Palette {
 
   #nothing() {
     const none = () => /** @type {Option[]} */ ([]);
-    return { people: none(), messages: none(), more: none(), waiting: 0, note: "", choosesOnlyOne: false };
+    return {
+      people: none(),
+      messages: none(),
+      more: none(),
+      byId: none(),
+      waiting: 0,
+      note: "",
+      choosesOnlyOne: false,
+    };
   }
 
   #typed() {
@@ -128,23 +136,25 @@ class Palette {
     const { client, people } = this.#app;
     const listed = new Set(this.#conversations().map(({ peerId, settings }) => !settings.key && peerId));
     const known = await people.find(text);
-    // The cluster does not say whether a stranger exists.
-    const typed = known.length === 0 && !this.#mode.choose ? people.byId(text) : [];
-    const users = [...known, ...typed].filter(
+    const users = known.filter(
       ({ user_id: id }) => !listed.has(id) && (this.#mode.choose?.allows(client.direct(id)) ?? true),
     );
     found.people = users.map((user) => ({
       key: user.user_id,
       group: t.web.people,
-      content: personContent(
-        client,
-        typed.length > 0 ? { ...user, name: format(t.web.writeToId, { id: text }) } : user,
-        users,
-      ),
+      content: personContent(client, user, users),
       choose: () => this.#open(client.direct(user.user_id)),
     }));
+    // The cluster does not say whether a stranger exists.
+    const typed = known.length === 0 && !this.#mode.choose ? people.byId(text) : [];
+    found.byId = typed.map(({ user_id: id }) => ({
+      key: id,
+      group: t.web.people,
+      content: [avatar(id, id), h("span", { class: "titles" }, h("span", {}, format(t.web.writeToId, { id })))],
+      choose: () => this.#open(client.direct(id)),
+    }));
     // Enter came before the answer. It stands for a choice only if there is no other; to forward, only for the whole name.
-    const isClear = users.length === 1 && typed.length === 0 && (!this.#mode.choose || isNamed(users[0], text));
+    const isClear = users.length === 1 && (!this.#mode.choose || isNamed(users[0], text));
     if (found === this.#found && this.#dialog.open && found.choosesOnlyOne && isClear) found.people[0].choose();
   }
 
@@ -226,7 +236,7 @@ class Palette {
   }
 
   #show() {
-    const { people, messages, more, waiting, note } = this.#found;
+    const { people, messages, more, byId, waiting, note } = this.#found;
     const conversations = this.#conversations().map((conversation) => {
       const [title, picture] = [titleOf(this.#app.client, conversation), avatar()];
       setAvatar(picture, conversation.peerId ?? conversation.id, title, {
@@ -241,7 +251,8 @@ class Palette {
       return { key: conversation.id, group: t.chats, content, choose: () => this.#open(conversation) };
     });
     const count = conversations.length + people.length + messages.length;
-    this.#list.show([...conversations, ...people, ...messages, ...more]);
+    const hasOthers = count > 0 || more.length > 0 || waiting > 0;
+    this.#list.show(hasOthers ? [...conversations, ...people, ...messages, ...more] : byId);
     setText(this.#status, waiting > 0 ? t.web.searching : note || this.#summary(count));
   }
 
@@ -265,4 +276,4 @@ class Palette {
   }
 }
 
-/** @typedef {{ people: Option[], messages: Option[], more: Option[], waiting: number, note: string, choosesOnlyOne: boolean }} Found */
+/** @typedef {{ people: Option[], messages: Option[], more: Option[], byId: Option[], waiting: number, note: string, choosesOnlyOne: boolean }} Found */
