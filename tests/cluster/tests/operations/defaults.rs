@@ -110,7 +110,8 @@ fn released_file(cluster: &Cluster, receiver: &Receiver) -> String {
 
 #[tokio::test]
 async fn a_dry_run_and_doctor_name_the_former_defaults_in_a_copy_of_the_released_file() {
-    let cluster = Cluster::builder().nodes(1).routers(1).workers(1).stores(1).slots(2).long_timeouts().start().await;
+    let builder = Cluster::builder().with_default_privacy().long_timeouts();
+    let cluster = builder.nodes(1).routers(1).workers(1).stores(1).slots(2).start().await;
     let doctor = || String::from_utf8(cluster.ctl(&["doctor"]).stdout).unwrap();
     assert!(!doctor().contains("former default"));
 
@@ -135,7 +136,8 @@ async fn a_dry_run_and_doctor_name_the_former_defaults_in_a_copy_of_the_released
     fs::copy(&copy, cluster.config_path()).unwrap();
     cluster.restart(Member::Router(1)).await;
     let (findings, former) = (doctor(), Config::load(&copy, [], &[]).unwrap().former_defaults());
-    let keys = ["moderation.hook.unanswered", "conversations.users_create_groups", "webhooks.events"];
+    let keys =
+        ["moderation.hook.unanswered", "conversations.users_create_groups", "profiles.users_edit", "webhooks.events"];
     for named in former.iter().map(|check| check.text.as_str()).chain(keys) {
         assert!(warnings.contains(named) && findings.contains(named), "{named}\n{warnings}\n{findings}");
     }
