@@ -242,7 +242,11 @@ fn a_public_address_gets_no_login_in_plain_and_a_dry_run_says_why() {
         assert!(succeeded(&output.unwrap()).contains("1 passed"));
         return;
     }
-    let config = tempfile::NamedTempFile::new().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let config = folder.path().join("cluster.toml");
+    let run = |program, arguments: &[&str]| {
+        Command::new(binary(program)).arg("--config").arg(&config).args(arguments).output().unwrap()
+    };
     let node = "nodes.1 = { cluster_address = '127.0.0.1:1', admin_address = '127.0.0.1:2', home_store = 1 }";
     for (dsn, needs_tls) in [
         ("host=192.0.2.1 port=PORT user=me", true),
@@ -254,8 +258,8 @@ fn a_public_address_gets_no_login_in_plain_and_a_dry_run_says_why() {
         let (port, logins) = without_tls();
         let dsn = dsn.replace("PORT", &port.to_string());
         fs::write(&config, format!("{node}\nredis.url = 'none'\nstores.1 = {{ name = 'a', dsn = '{dsn}' }}")).unwrap();
-        let mut check = Command::new(binary("tertulia-server"));
-        let output = check.args(["--check", "--roles=node", "--config"]).arg(config.path()).output().unwrap();
+        succeeded(&run("tertuliactl", &["pki"]));
+        let output = run("tertulia-server", &["--id=1", "--check"]);
         let found = String::from_utf8_lossy(&output.stderr);
         assert!(!output.status.success(), "{dsn}");
         assert_eq!(
