@@ -32,7 +32,7 @@ pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN
 /// A user's line. Fields with default values are omitted.
 pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Result<Line> {
     let fields = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
-    let who_adds_me = fields.who_adds();
+    let who_adds_me = Some(fields.who_adds_me).filter(|who| fields.chose_who_adds || *who != WhoAddsMe::Everybody);
     let ProfileFields {
         who_adds_me: _,
         chose_who_adds: _,
@@ -59,7 +59,7 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
         name,
         avatar_url: row.try_get(3)?,
         shares_presence: Some(row.try_get(4)?).filter(|shares: &bool| !shares),
-        who_adds_me: Some(who_adds_me).filter(|who| *who != WhoAddsMe::Contacts),
+        who_adds_me,
         disabled: row.try_get::<_, bool>(5)?.then_some(true),
         custom: Some(custom).filter(|custom| !custom.is_empty()),
         sanctions: (!sanctions.is_empty()).then(|| sanctions.all().iter().map(sanction).collect()),

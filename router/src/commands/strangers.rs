@@ -51,12 +51,13 @@ impl Steps<'_> {
         // Ids without an account are asked about too, so that the answer takes as long.
         let (with_data, plain): (Vec<_>, Vec<_>) = (read.others.iter().copied())
             .filter(|other| is_erased(*other) || !is_public(config, &profiles, read.user, *other))
-            .partition(has_data);
+            .partition(|other| has_data(other) || is_erased(*other));
         let unanswered =
             self.ask_about(StrangersRead { others: with_data, approach: Approach::Know, ..read.clone() }).await?;
         let strangers =
             self.ask_about(StrangersRead { others: [&plain[..], &unanswered].concat(), ..read.clone() }).await?;
         profiles.retain(|it| read.others.contains(&it.user) && !strangers.contains(&it.user));
+        profiles.retain(|it| !(it.is_erased() && unanswered.contains(&it.user)));
         profiles.sort_unstable_by_key(|it| it.user);
         profiles.dedup_by_key(|it| it.user);
         for profile in profiles.iter_mut().filter(|it| unanswered.contains(&it.user)) {

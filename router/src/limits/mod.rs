@@ -175,16 +175,17 @@ impl Limits {
 
     /// Counts one request against several limits: against all of them, or none if one refuses. Returns what is left of the first.
     pub async fn admit_all(&self, limit_keys: &[LimitKey]) -> Result<Option<Allowance>, Limited> {
+        self.admit_all_at(limit_keys, Instant::now()).await
+    }
+
+    async fn admit_all_at(&self, limit_keys: &[LimitKey], now: Instant) -> Result<Option<Allowance>, Limited> {
         let Some(inner) = &self.inner else { return Ok(None) };
-        let (now, mut first) = (Instant::now(), None);
+        let mut first = None;
         for (place, &limit_key) in limit_keys.iter().enumerate().filter(|(_, limit_key)| self.counts(**limit_key)) {
             match inner.admit(limit_key, Counting::Exact, now).await {
                 Ok(left) => first = first.or(Some(left)),
                 Err(limited) => {
-                    for &counted in limit_keys[..place].iter().filter(|limit_key| self.counts(**limit_key)) {
-                        inner.own.lock().refund(&counted, now);
-                        inner.shared.refund(counted).await;
-                    }
+                    self.refund(&limit_keys[..place], now).await;
                     return Err(limited);
                 }
             }
@@ -205,12 +206,27 @@ impl Limits {
         self.admit_in_day(LimitKey::of_user(user, Action::PeopleOfDay), &items).await
     }
 
-    /// Counts an upload against the daily limits.
-    pub async fn admit_upload(&self, user: UserId, size_bytes: u64) -> Result<(), Limited> {
+    /// Counts an upload against the limits of the minute and of the day. Returns what is left of the first.
+    pub async fn admit_upload(&self, user: UserId, size_bytes: u64) -> Result<Option<Allowance>, Limited> {
+        let (of, now) = (|action| LimitKey::of_user(user, action), Instant::now());
+        let left = self.admit_all_at(&[of(Action::Upload)], now).await?;
         let (id, mib) = (rand::random(), u32::try_from(size_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX));
         // The size first: a file that is too large for today must not use up one of the day's uploads.
-        self.admit_in_day(LimitKey::of_user(user, Action::UploadBytesOfDay), &[Item { id, weight: mib }]).await?;
-        self.admit_in_day(LimitKey::of_user(user, Action::UploadOfDay), &[Item { id, weight: 1 }]).await
+        for (action, weight) in [(Action::UploadBytesOfDay, mib), (Action::UploadOfDay, 1)] {
+            if let Err(limited) = self.admit_in_day(of(action), &[Item { id, weight }]).await {
+                self.refund(&[of(Action::Upload)], now).await;
+                return Err(limited);
+            }
+        }
+        Ok(left)
+    }
+
+    async fn refund(&self, limit_keys: &[LimitKey], counted_at: Instant) {
+        let Some(inner) = &self.inner else { return };
+        for &limit_key in limit_keys.iter().filter(|limit_key| self.counts(**limit_key)) {
+            inner.own.lock().refund(&limit_key, counted_at);
+            inner.shared.refund(limit_key).await;
+        }
     }
 
     async fn admit_in_day(&self, limit_key: LimitKey, items: &[Item]) -> Result<(), Limited> {

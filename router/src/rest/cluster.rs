@@ -180,7 +180,7 @@ impl ClusterAccess<'_> {
         }
     }
 
-    fn record_allowance(&self, left: Option<Allowance>) {
+    pub fn record_allowance(&self, left: Option<Allowance>) {
         if let (Some(left), Some(cell)) = (left, self.left) {
             *cell.lock() = Some(left);
         }

@@ -337,6 +337,7 @@ impl Service for Scripted {
                 memory.keys.push(call);
                 reply.send(answer);
             }
+            Call::Strangers(_) => reply.send(CallReply::Strangers(Vec::new())),
             Call::WhoAdds(_) => reply.send(CallReply::WhoAdds(Vec::new())),
             Call::List(call) => reply.send(CallReply::List(Box::new(empty_list(&call)))),
             Call::Rooms(_) | Call::Keep(_) => reply.refuse(Refusal::NotFound),

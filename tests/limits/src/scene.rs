@@ -18,6 +18,8 @@ pub struct Scene {
     pub message: Value,
     pub device: String,
     pub report: Value,
+    /// A second group, which has `encryption_on`.
+    pub encrypted_group: Value,
 }
 
 pub fn new_id() -> String {
@@ -48,9 +50,18 @@ pub(crate) fn days_ahead_ms(days: usize) -> u64 {
 impl Scene {
     /// `caller` is the user's, over REST.
     pub async fn set_up(caller: &mut Caller, user: UserId) -> anyhow::Result<Self> {
-        let mut scene = Self { user, group: Value::Null, message: Value::Null, device: new_id(), report: Value::Null };
+        let mut scene = Self {
+            user,
+            group: Value::Null,
+            message: Value::Null,
+            device: new_id(),
+            report: Value::Null,
+            encrypted_group: Value::Null,
+        };
         let mut make = async |request: Request| caller.call(&request).await?.accepted();
         scene.group = make(scene.request("conversation:create")).await?["message"]["conversation_id"].take();
+        let encrypted = scene.request("conversation:create").with("settings", json!({ "encryption_on": true }));
+        scene.encrypted_group = make(encrypted).await?["message"]["conversation_id"].take();
         scene.message = make(scene.request("dm:send")).await?["message"]["id"].take();
         scene.report = make(scene.request("report:create")).await?["report_id"].take();
         make(scene.request("PUT /v1/keys/devices/{device_id}").with("device_id", &*scene.device)).await?;
@@ -59,7 +70,7 @@ impl Scene {
 
     /// A valid request of this kind, with new ids wherever a retry would keep them.
     pub fn request(&self, kind: &'static str) -> Request {
-        let Self { user, group, message, device, report } = self;
+        let Self { user, group, message, device, report, .. } = self;
         let (user, temp_id, id) = (user.to_string(), text(16), new_id());
         let said = json!({ "conversation_id": group, "temp_id": temp_id, "content": "hello" });
         let in_group = |mut fields: Value| {
@@ -154,6 +165,7 @@ impl Scene {
         match field.split('.').collect::<Vec<_>>()[..] {
             ["ciphertext" | "nonce" | "tag" | "key_version" | "algorithm"] => {
                 let fields = ["ciphertext", "nonce", "tag", "key_version", "algorithm"];
+                let request = request.with("conversation_id", self.encrypted_group.clone());
                 fields.iter().fold(request.with("content", Value::Null), |request, field| request.with(field, "e"))
             }
             ["attachments", ..] => {

@@ -285,7 +285,7 @@ impl ProfileFields {
 pub enum WhoAddsMe {
     Everybody,
     /// Those to whom the user has written in a direct conversation, those with whom the back end has opened one, and the
-    /// user's team. Under `search.people` it is everybody.
+    /// user's team. Under `search.people` it is everybody, until the user sets it.
     Contacts,
     Nobody,
 }

@@ -40,7 +40,7 @@ const ACCEPTED: &str = sql!(
 );
 
 impl Store {
-    /// Where users are public, everybody is a contact.
+    /// Where users are public, everybody may add those who have not chosen.
     pub async fn who_adds(
         &self,
         users: &[ServedUser],
@@ -52,7 +52,7 @@ impl Store {
             let is_closed = row.try_get(USER_COLUMNS)? || fields.merged_into.is_some();
             let who = match fields.who_adds() {
                 _ if is_closed => WhoAddsMe::Nobody,
-                WhoAddsMe::Contacts if are_public => WhoAddsMe::Everybody,
+                WhoAddsMe::Contacts if are_public && fields.who_adds_me != WhoAddsMe::Contacts => WhoAddsMe::Everybody,
                 who => who,
             };
             Ok(WhoAdds { user, who })

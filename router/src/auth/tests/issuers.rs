@@ -206,13 +206,13 @@ fn the_user_and_the_name_are_in_the_configured_claims() {
 }
 
 #[test]
-fn user_per_team_prefixes_the_user_id_with_the_team_and_locked_names_ignore_the_default_claim() {
+fn user_per_team_prefixes_the_user_id_with_the_team_and_the_apps_own_tokens_give_a_locked_name() {
     let issuer = IssuerConfig { team_claim: Some("o.id".to_owned()), user_per_team: true, ..with_secret(SECRET) };
     let verifier =
         verifier([issuer]).unwrap().with_rules(ClaimRules { teams: Teams::FromToken, has_locked_names: true });
     let token = |team: Value| hs256(None, json!({"sub": "ana", "o": {"id": team}, "name": "Support"}), SECRET);
     let identity = verifier.verify(&token(json!(7)), NOW_MS).unwrap();
-    assert_eq!((identity.team, identity.name), (TeamClaim::Named("7".into()), None));
+    assert_eq!((identity.team, identity.name), (TeamClaim::Named("7".into()), Some("Support".into())));
     assert_eq!(user(&verifier, &token(json!("acme"))), id("acme:ana"));
     for wrong in [json!("a:b"), json!(""), json!("a\n"), json!("a".repeat(129)), json!(["a"]), Value::Null] {
         assert_eq!(user(&verifier, &token(wrong)), Err(TokenError::Claim("o.id".to_owned())));

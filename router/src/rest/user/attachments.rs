@@ -15,7 +15,6 @@ use utoipa::ToSchema;
 
 use crate::{
     attachments::{Attachments, Link, Upload, UploadRequest},
-    limits::{Action, LimitKey},
     rest::{
         Json, Problem,
         caller::AsUser,
@@ -82,10 +81,10 @@ pub async fn announce_attachment(
     let ask = user.ask();
     // Check first, so that no rate limit is used up when attachments are disabled.
     available(&ask)?;
-    ask.count(LimitKey::of_user(user.id(), Action::Upload)).await?;
     let size_bytes = body.size_bytes;
     let upload = announce(&ask, user.id(), body)?;
-    ask.limits.admit_upload(user.id(), size_bytes).await.map_err(|limited| ask.refused_by(limited))?;
+    let left = ask.limits.admit_upload(user.id(), size_bytes).await.map_err(|limited| ask.refused_by(limited))?;
+    ask.record_allowance(left);
     if ask.routes.level() >= LEVEL {
         ask.routes.ask(Key::User(user.id()), upload.release(user.id()), ask.deadline, ask.trace).await?;
     }

@@ -101,7 +101,10 @@ impl Model {
         }
         defined(self.exists(chat) || !self.has_merged_user(chat))?;
         let role = self.contribute(actor, chat, Right::Write)?;
-        self.refuse_if(writing.body.is_encrypted && self.chats[&chat].settings.refuses_ciphertext, "forbidden");
+        self.refuse_if(
+            writing.body.is_encrypted && (self.chats[&chat].settings.refuses_ciphertext || !chat.is_direct()),
+            "forbidden",
+        );
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
         self.mind_bans(actor, chat);
         // A block would reveal that the stranger exists.

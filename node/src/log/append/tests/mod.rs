@@ -39,7 +39,8 @@ const GROUP: ConversationId = ConversationId::from_u128(77);
 const FANOUT_LIMIT: u64 = 5;
 
 fn log() -> Log {
-    let mut log = Log::new(FANOUT_LIMIT);
+    let config = tertulia_runtime::config::ConversationsConfig { text_reactions: true, ..Default::default() };
+    let mut log = Log::new(FANOUT_LIMIT).configured(config);
     log.open_slot(&TakenSlot {
         slot: SLOT,
         epoch: Epoch::new(7),

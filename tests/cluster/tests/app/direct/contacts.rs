@@ -41,7 +41,7 @@ async fn a_stranger_is_hidden_until_written_to_and_shows_more_once_they_answer()
     put_device(&ana).await;
     let (_online, mut eves) = (cluster.connect(1, "id:ana").await, cluster.connect(1, "id:eve").await);
     let device = async || eve.ok("POST", "/keys/query", json!({ "user_ids": ["ana"] })).await["devices"][0].take();
-    let report = async |user| eve.code("POST", "/reports", json!({ "user_id": user, "reason": "spam" })).await;
+    let report = async |user| eve.code("POST", "/report/create", json!({ "user_id": user, "reason": "spam" })).await;
 
     assert_eq!([eve.status("/users/ana").await, eve.status("/users/nobody").await], [404, 404]);
     assert_eq!([report("ana").await, report("nobody").await], ["ok", "ok"]);
@@ -183,7 +183,7 @@ async fn a_reaction_is_one_emoji_unless_the_back_end_allows_text() {
     let cluster = &builder().start().await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
     let group = ana.group("g", &["bea"], json!({})).await;
-    let sent = ana.ok("POST", &format!("{group}/messages"), json!({ "temp_id": "1", "content": "hi" })).await;
+    let sent = ana.ok("POST", &format!("{group}/messages"), json!({ "temp_id": "first", "content": "hi" })).await;
     let reactions = format!("{group}/messages/{}/reactions", sent["message"]["id"].as_str().unwrap());
     let react = async |emoji| ana.code("POST", &reactions, json!({ "emoji": emoji })).await;
     let allow = async |caller: &Caller<'_>| {

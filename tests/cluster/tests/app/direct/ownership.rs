@@ -77,9 +77,10 @@ async fn a_user_changes_only_a_name_that_the_app_has_not_given_unless_the_operat
     app.ok("PATCH", "/users/bea", json!({ "name": "Bea Silva" })).await;
     assert_eq!(rename(&bea, "Support").await, 403);
 
+    restart_router(cluster, &[("profiles.users_edit", "")]).await;
+    assert_eq!(ana.ask("PATCH", "/profile", json!({ "custom": { "a": 1 } })).await.0, 403);
     restart_router(cluster, &[("profiles.users_edit", "name")]).await;
     assert_eq!(rename(&ana, "Ana María").await, 200);
-    assert_eq!(ana.ask("PATCH", "/profile", json!({ "custom": { "a": 1 } })).await.0, 403);
     assert_eq!(cluster.connect(1, "id:ana").await.welcome().locked_profile_fields, ["avatar_url", "custom"]);
 }
 

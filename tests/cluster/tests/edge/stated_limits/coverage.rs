@@ -60,7 +60,7 @@ const UNTRIED: [(&str, Untried); 33] = [
     (
         "TEAM_BYTES",
         Tested(
-            "user_per_team_prefixes_the_user_id_with_the_team_and_locked_names_ignore_the_default_claim",
+            "user_per_team_prefixes_the_user_id_with_the_team_and_the_apps_own_tokens_give_a_locked_name",
             "router/src/auth/tests/issuers.rs",
         ),
     ),

@@ -80,7 +80,10 @@ async fn fields_are_locked_and_moderated_as_the_access_page_says() {
 }
 
 /// Sends the example as the author, who owns a new group with these settings.
-async fn write(stage: &Stage, row: &FieldRow, example: &str, settings: Value) -> Result<Value, String> {
+async fn write(stage: &Stage, row: &FieldRow, example: &str, mut settings: Value) -> Result<Value, String> {
+    if example.contains("ciphertext") {
+        settings["encryption_on"] = true.into();
+    }
     let (author, other) = (stage.cluster.login("author").await, stage.new_user().await.user);
     let group = json!({ "temp_id": new_id(), "name": "Group", "user_ids": [other], "settings": settings });
     let id = text(

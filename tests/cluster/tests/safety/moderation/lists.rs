@@ -54,10 +54,11 @@ pub async fn play(stage: &Stage) {
     let masked = ana.make(send(group, card("https://a.test", "darn it"))).await;
     assert_eq!(masked.link.map(|it| it.title).as_deref(), Some("**** it"));
     assert_eq!(ana.make(send(group, card("https://a.test/darn", "A page"))).await.link, None);
+    let direct = ana.send(ana.user(), "note", "to myself").await.conversation_id;
     for refused in [
         edit("free money"),
         send(group, card("https://a.test", "free money")),
-        send(group, file_beside_ciphertext("free money.png")),
+        send(direct, file_beside_ciphertext("free money.png")),
         once("conversation:rename", group, json!({ "name": "darn" })),
         schedule(message_in(group, "s1", "crypto"), now_ms()),
     ] {

@@ -143,7 +143,10 @@ async fn a_store_restore_rolls_back_a_polls_votes_counts_and_closed_state() {
 async fn an_encrypted_poll_enforces_the_same_voting_and_closing_rules_as_a_plain_one() {
     let cluster = &small().routers(1).start().await;
     let (ana, bea) = (Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
-    let messages = format!("{}/messages", ana.group("Club", &["bea"], json!({ "reactions": "emoji" })).await);
+    let messages = format!(
+        "{}/messages",
+        ana.group("Club", &["bea"], json!({ "reactions": "emoji", "encryption_on": true })).await
+    );
     let poll = json!({
         "temp_id": "poll", "custom": { "type": "tertulia.poll", "options": 2 },
         "ciphertext": "AAAA", "nonce": "AAAA", "tag": "AAAA", "key_version": "1", "algorithm": "test",
