@@ -3,7 +3,7 @@
 /**
  * The reactions that users may add. Votes in polls are always allowed.
  */
-export type AllowedReactions = "any" | "emoji" | "listed";
+export type AllowedReactions = "unset" | "any" | "emoji" | "listed";
 
 /** Marks a message as an answer to the message in its `reply_to`. */
 export type AnswerInfo = {
@@ -84,6 +84,8 @@ export type ConversationPreview = {
     /** From the conversation's settings. */
     picture_url?: string;
     /** From the conversation's settings. */
+    picture_from_app?: boolean;
+    /** From the conversation's settings. */
     key?: string;
     /** From the conversation's settings. */
     closed?: boolean;
@@ -157,6 +159,8 @@ export type ConversationSettings = {
     continued_in?: Continuation;
     /** The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`. */
     key?: string;
+    /** Whether the back end has set `picture_url`. Any other picture is shown only if its host is listed. */
+    picture_from_app?: boolean;
     /** The group's description: up to 2,048 bytes, which may have line breaks. Set by members or the back end, only in groups. */
     description: string;
     /** The picture: an http or https URL of up to 2,048 bytes; empty for none. Set by members or the back end; in a direct conversation, by the back end. Scope there: `app-data:write`. */
@@ -203,7 +207,7 @@ export type ConversationSettings = {
     encrypted?: boolean;
     /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`. */
     encryption?: EncryptionPolicy;
-    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
+    /** Whether the members' devices encrypt. The server then refuses their plain text, but not the back end's. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
     /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
@@ -223,7 +227,7 @@ export type ConversationSettings = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`. */
     belongs_to?: string;
-    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The reactions that users may add: one `emoji`, those `listed`, or `any` text, which only the back end or the cluster allows. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
     reactions?: AllowedReactions;
     /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
@@ -445,6 +449,8 @@ export type Invitation = {
     /** The invitation is valid while this user may add members. An id of 26 zeros means the app. */
     created_by: string;
     expires_at_ms: number;
+    /** The event that made it. It admits nobody who was removed after that. 0 if the event is not known. */
+    seq?: number;
 };
 
 /** A user's own state of a conversation. */

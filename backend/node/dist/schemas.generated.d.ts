@@ -1,7 +1,7 @@
 /**
  * The reactions that users may add. Votes in polls are always allowed.
  */
-export type AllowedReactions = "any" | "emoji" | "listed";
+export type AllowedReactions = "unset" | "any" | "emoji" | "listed";
 /** More of an answer's parts, and the place that its message will have. */
 export type AnswerDelta = {
     question_id: string;
@@ -185,6 +185,8 @@ export type ConversationPreview = {
     /** From the conversation's settings. */
     picture_url?: string;
     /** From the conversation's settings. */
+    picture_from_app?: boolean;
+    /** From the conversation's settings. */
     key?: string;
     /** From the conversation's settings. */
     closed?: boolean;
@@ -256,6 +258,8 @@ export type ConversationSettings = {
     continued_in?: Continuation;
     /** The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`. */
     key?: string;
+    /** Whether the back end has set `picture_url`. Any other picture is shown only if its host is listed. */
+    picture_from_app?: boolean;
     /** The group's description: up to 2,048 bytes, which may have line breaks. Set by members or the back end, only in groups. */
     description: string;
     /** The picture: an http or https URL of up to 2,048 bytes; empty for none. Set by members or the back end; in a direct conversation, by the back end. Scope there: `app-data:write`. */
@@ -302,7 +306,7 @@ export type ConversationSettings = {
     encrypted?: boolean;
     /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`. */
     encryption?: EncryptionPolicy;
-    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
+    /** Whether the members' devices encrypt. The server then refuses their plain text, but not the back end's. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
     /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
@@ -322,7 +326,7 @@ export type ConversationSettings = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`. */
     belongs_to?: string;
-    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The reactions that users may add: one `emoji`, those `listed`, or `any` text, which only the back end or the cluster allows. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
     reactions?: AllowedReactions;
     /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];
@@ -584,6 +588,8 @@ export type Invitation = {
     /** The invitation is valid while this user may add members. An id of 26 zeros means the app. */
     created_by: string;
     expires_at_ms: number;
+    /** The event that made it. It admits nobody who was removed after that. 0 if the event is not known. */
+    seq?: number;
 };
 /** A user's own state of a conversation. */
 export type Kept = {
@@ -774,17 +780,19 @@ export type Profile = {
     user_id: string;
     name?: string;
     avatar_url?: string;
+    /** Whether the back end has set `avatar_url`. Any other picture is shown only if its host is listed. */
+    avatar_from_app?: boolean;
     /** Whether others can see that the user is online or typing. Only in the user's own profile. */
     shares_presence?: boolean;
-    /** Who may add the user to groups. Only in the user's own profile, and absent for `everybody`. */
+    /** Who may add the user to groups. Only in the user's own profile. */
     who_adds_me?: string;
-    /** The app's own data, which everybody can read. */
+    /** The app's own data. Somebody whom the user has not answered yet does not get it. */
     custom?: Custom;
     /** The account that this one was merged into. This user's messages count as that one's. */
     merged_into?: string;
     /** The accounts that were merged into this one. Only in the user's own profile. */
     former_ids?: string[];
-    /** Data that only the app's back end can write, such as a badge. Everybody can read it. */
+    /** Data that only the app's back end can write, such as a badge. It is shown like `custom`. */
     app_data?: Custom;
     /** The user's team. Only in the user's own profile. */
     team?: string;
@@ -1037,7 +1045,7 @@ export type SettingsChange = {
     encrypted?: boolean;
     /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`. */
     encryption?: EncryptionPolicy;
-    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
+    /** Whether the members' devices encrypt. The server then refuses their plain text, but not the back end's. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`. */
     encryption_on?: boolean;
     /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`. */
     app_owned?: boolean;
@@ -1057,7 +1065,7 @@ export type SettingsChange = {
     mentioned_follow?: boolean;
     /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`. */
     belongs_to?: string;
-    /** The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
+    /** The reactions that users may add: one `emoji`, those `listed`, or `any` text, which only the back end or the cluster allows. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end. */
     reactions?: AllowedReactions;
     /** Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end. */
     reaction_list?: string[];

@@ -9,6 +9,7 @@ export const defaultSettings = () => ({
   pinned: [],
   invitations: [],
   had_read_timers: false,
+  picture_from_app: false,
   description: "",
   picture_url: "",
   who_writes: "member",

@@ -124,7 +124,7 @@ export type AnswerOptions = {
     fileBytes?: number | undefined;
     /**
      * the first secret encrypts the model's memory, and any of them can
-     * decrypt it. The API key is appended as the last secret
+     * decrypt it. By default the cluster supplies one
      */
     memorySecrets?: readonly string[] | undefined;
     /**
@@ -141,7 +141,10 @@ export type Job = {
     live: Api;
     conversationId: string;
     agent: string;
-    secrets: readonly string[];
+    /**
+     * the app's own, then the cluster's once a claim has returned it, and last the API key
+     */
+    secrets: string[];
     options: AnswerOptions;
 };
 import type { Event } from "../types.js";

@@ -2,7 +2,7 @@
 
 from typing import Any, Literal, TypeAlias, TypedDict
 
-AllowedReactions: TypeAlias = Literal["any", "emoji", "listed"]
+AllowedReactions: TypeAlias = Literal["unset", "any", "emoji", "listed"]
 """The reactions that users may add. Votes in polls are always allowed."""
 
 
@@ -271,14 +271,19 @@ HistoryAccess: TypeAlias = Literal["joined", "all"]
 """What a new member of a group can read."""
 
 
-class Invitation(TypedDict):
-    """An invitation, as members see it. Its code is not stored."""
-
+class _Invitation(TypedDict):
     id: str
     """Derived from the code, which is not stored."""
     created_by: str
     """The invitation is valid while this user may add members. An id of 26 zeros means the app."""
     expires_at_ms: int
+
+
+class Invitation(_Invitation, total=False):
+    """An invitation, as members see it. Its code is not stored."""
+
+    seq: int
+    """The event that made it. It admits nobody who was removed after that. 0 if the event is not known."""
 
 
 class _Link(TypedDict):
@@ -368,18 +373,20 @@ class _Profile(TypedDict):
 class Profile(_Profile, total=False):
     name: str
     avatar_url: str
+    avatar_from_app: bool
+    """Whether the back end has set `avatar_url`. Any other picture is shown only if its host is listed."""
     shares_presence: bool
     """Whether others can see that the user is online or typing. Only in the user's own profile."""
     who_adds_me: str
-    """Who may add the user to groups. Only in the user's own profile, and absent for `everybody`."""
+    """Who may add the user to groups. Only in the user's own profile."""
     custom: dict[str, Any]
-    """The app's own data, which everybody can read."""
+    """The app's own data. Somebody whom the user has not answered yet does not get it."""
     merged_into: str
     """The account that this one was merged into. This user's messages count as that one's."""
     former_ids: list[str]
     """The accounts that were merged into this one. Only in the user's own profile."""
     app_data: dict[str, Any]
-    """Data that only the app's back end can write, such as a badge. Everybody can read it."""
+    """Data that only the app's back end can write, such as a badge. It is shown like `custom`."""
     team: str
     """The user's team. Only in the user's own profile."""
     bot: bool
@@ -642,6 +649,8 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Set if a merge of accounts has closed this direct conversation: the one that continues it."""
     key: str
     """The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`."""
+    picture_from_app: bool
+    """Whether the back end has set `picture_url`. Any other picture is shown only if its host is listed."""
     title: str
     """What a direct conversation is about: one line of up to 128 bytes. Set by the back end, only in direct conversations. Scope: `app-data:write`."""
     app_data: dict[str, Any]
@@ -655,7 +664,7 @@ class ConversationSettings(_ConversationSettings, total=False):
     encryption: EncryptionPolicy
     """The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Set by the back end. Scope: `encryption:write`."""
     encryption_on: bool
-    """Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`."""
+    """Whether the members' devices encrypt. The server then refuses their plain text, but not the back end's. Only the back end turns it off. Set by members or the back end. Scope: `encryption:write`."""
     app_owned: bool
     """Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. It cannot be turned off. A group that the back end creates without `as_user` has it, unless it is given as `false`. Set by the back end, only in groups. Scope: `ownership:write`."""
     team: str
@@ -675,7 +684,7 @@ class ConversationSettings(_ConversationSettings, total=False):
     belongs_to: str
     """The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Set by the back end. Scope: `ownership:write`."""
     reactions: AllowedReactions
-    """The reactions that users may add: `any` text, one `emoji`, or those `listed`. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end."""
+    """The reactions that users may add: one `emoji`, those `listed`, or `any` text, which only the back end or the cluster allows. It leaves existing ones alone. Set by admins or the back end; in a direct conversation, by the back end."""
     reaction_list: list[str]
     """Up to 64 reactions, for `reactions: listed`. An empty list turns reactions off. Set by admins or the back end; in a direct conversation, by the back end."""
     teamless: bool
@@ -1014,6 +1023,8 @@ class ConversationPreview(_ConversationPreview, total=False):
     type: str
     """From the conversation's settings."""
     picture_url: str
+    """From the conversation's settings."""
+    picture_from_app: bool
     """From the conversation's settings."""
     key: str
     """From the conversation's settings."""
