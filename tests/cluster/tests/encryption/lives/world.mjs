@@ -77,7 +77,7 @@ export class World {
     }
     const [owner, ...others] = this.users;
     const group = { conversation_id: this.group.id, name: "all", user_ids: others.map((it) => it.id) };
-    await rest(owner, "POST", "conversations", { ...group, temp_id: newUlid() });
+    await rest(owner, "POST", "conversations", { ...group, settings: { encryption_on: true }, temp_id: newUlid() });
     for (const user of this.users) this.group.members.set(user, 1);
   }
 
