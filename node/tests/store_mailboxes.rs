@@ -237,7 +237,7 @@ async fn presence_is_shared_only_between_contacts_who_neither_block_nor_hide_it(
         Vec::from_iter(store.presence_is_shared(&watch_pairs).await.expect("the store answers").into_iter().flatten())
     };
     assert_eq!(seen().await, [No, No], "strangers");
-    for (accepts, expected) in [(false, IfAccepted), (true, Yes)] {
+    for (accepts, expected) in [(None, IfAccepted), (Some(false), No), (Some(true), Yes)] {
         let mut rows = vec![stored(direct_row(BEA, 1, 5), 1), stored(direct_row(CARO, 1, 5), 2)];
         rows.iter_mut().for_each(|(_, _, it)| it.row.fields.change(|fields| fields.accepts = accepts));
         lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");

@@ -321,8 +321,10 @@ fn inherit(row: &mut InboxRow, before: Option<&InboxRow>, user: UserId, event: &
 fn note_acceptance(row: &mut InboxRow, user: UserId, event: &EventFacts) {
     let Some(peer) = row.peer.filter(|peer| *peer != user) else { return };
     let is_by = |who| event.opens || event.kind == EventKind::Message && event.sender == who;
-    let before = row.fields.get().map_or((false, false), |it| (it.accepts, it.accepted));
-    let after = (before.0 || is_by(user), before.1 || is_by(peer));
+    let before = row.fields.get().map_or((None, None), |it| (it.accepts, it.accepted));
+    let begins = event.seq == row.joined_seq && event.inheritance.is_none();
+    let next = |known: Option<bool>, who| if is_by(who) { Some(true) } else { known.or(begins.then_some(false)) };
+    let after = (next(before.0, user), next(before.1, peer));
     if after != before {
         row.fields.change(|it| (it.accepts, it.accepted) = after);
     }

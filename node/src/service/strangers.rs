@@ -39,7 +39,9 @@ pub(super) async fn find(
         // Most questions are about the peers in a list. Their rows are found by key, however large the mailbox is.
         let rows = store.inbox_rows(slot, serving.epoch, user, &Vec::from_iter(read.others.iter().map(direct))).await;
         let rows = rows.map_err(refusal)?.into_values().map(|stored| stored.row);
-        let rows = rows.filter(|row| row.left_seq.is_none() && settles(row.fields.get().is_some_and(|it| it.accepted)));
+        let rows = rows.filter(|row| {
+            row.left_seq.is_none() && settles(row.fields.get().is_some_and(|it| it.accepted == Some(true)))
+        });
         let peers: HashSet<UserId> = rows.filter_map(|row| row.peer).collect();
         read.others.retain(|other| !peers.contains(other));
         if read.others.is_empty() {

@@ -156,13 +156,13 @@ pub struct RowFields {
     /// For a current or former follower of a room: the log entry that last started or ended the following.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub following: Option<EventId>,
-    /// In a direct conversation: whether the user has written, or the back end has opened it. If not, ask the log, because
-    /// a row may lack events.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub accepts: bool,
+    /// In a direct conversation: whether the user has written, or the back end has opened it. `None` if the row has not seen
+    /// the conversation begin: then the log decides.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepts: Option<bool>,
     /// The same for the other user.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub accepted: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepted: Option<bool>,
 }
 
 impl RowFields {

@@ -231,7 +231,7 @@ impl InboxWriter {
 
 /// The fields of a direct conversation's row that decide whether the peer sees the user's presence.
 fn visibility_of(row: &InboxRow) -> (bool, [bool; 3]) {
-    let flags = row.fields.get().map(|it| [it.has_key, it.hides_presence, it.accepts]);
+    let flags = row.fields.get().map(|it| [it.has_key, it.hides_presence, it.accepts == Some(true)]);
     (row.left_seq.is_some(), flags.unwrap_or_default())
 }
 

@@ -138,9 +138,9 @@ impl Store {
         for (index, row) in self.rows_of_keys(&client, SEEN, pairs, |it| it.slot, columns).await? {
             let (is_owned, is_allowed): (bool, bool) = (row.try_get(1)?, row.try_get(2)?);
             let sharing = match is_allowed && any_row(&row, 3, |it| !it.hides_presence)? {
-                true if any_row(&row, 3, |it| it.accepts)? => Sharing::Yes,
-                true => Sharing::IfAccepted,
-                false => Sharing::No,
+                true if any_row(&row, 3, |it| it.accepts == Some(true))? => Sharing::Yes,
+                true if any_row(&row, 3, |it| it.accepts.is_none())? => Sharing::IfAccepted,
+                _ => Sharing::No,
             };
             shared[index] = is_owned.then_some(sharing);
             undecided.extend((is_owned && is_allowed && sharing != Sharing::Yes).then_some(index));

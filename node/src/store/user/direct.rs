@@ -104,7 +104,7 @@ impl Store {
             let Some(conversation) = row.try_get::<_, Option<Uuid>>(1)?.map(conversation_from) else { break };
             let peer = row.try_get::<_, Option<Uuid>>(2)?.map(user_from);
             let RowFields { has_key, accepted, .. } = open::<RowFields>(row, 3)?.value();
-            candidates.push(Candidate { conversation, peer, has_key, is_accepted: has_key || accepted });
+            candidates.push(Candidate { conversation, peer, has_key, is_accepted: has_key || accepted == Some(true) });
         }
         Ok(candidates)
     }

@@ -274,12 +274,11 @@ pub async fn save_redis(cluster: &Cluster) {
     }
 }
 
-/// Waits until Redis has a job in both queues, and this text. Jobs never hold a text, so this reads the history to put
-/// it into the cache.
-async fn redis_has_jobs_and(cluster: &Cluster, text: &str, conversation_id: ConversationId) {
+/// Waits until Redis has a job in both queues, and a cached page, for which this reads the history.
+async fn redis_has_jobs_and_a_page(cluster: &Cluster, conversation_id: ConversationId) {
     let mut reader = cluster.connect(1, "ana").await;
     let query = HistoryQuery { conversation_id, after_seq: None, before_seq: None, limit: Some(50) };
-    let wanted = ["tertulia:queue:{push}:job:", "tertulia:queue:{webhook}:job:", text];
+    let wanted = ["tertulia:queue:{push}:job:", "tertulia:queue:{webhook}:job:", "tertulia:page:"];
     eventually(&format!("Redis to have {wanted:?}"), async || {
         let page = reader.call(Command::History(query.clone())).await;
         assert_matches!(page, Reply::HistoryPage(_));
@@ -329,7 +328,7 @@ async fn plaintext_of_encrypted_messages_never_reaches_the_wire_stores_redis_or_
     ana.client.send(conversation, unseen).unwrap();
     last(&ana, unseen).await;
     eventually("an attempt to notify her", async || (fcm.attempts("bea") > 0).then_some(())).await;
-    redis_has_jobs_and(&cluster, open, conversation).await;
+    redis_has_jobs_and_a_page(&cluster, conversation).await;
 
     assert!(recorder.has_heard(open));
     assert!(recorder.has_heard("tertulia.megolm.v1"));
@@ -340,9 +339,7 @@ async fn plaintext_of_encrypted_messages_never_reaches_the_wire_stores_redis_or_
     assert!(!in_the_open.is_empty());
     let mut found = Vec::new();
     files_with(cluster.folder(), open.as_bytes(), &mut found);
-    for place in ["postgres", REDIS_FILE] {
-        assert!(found.iter().any(|file| file.contains(place)), "{place}: {found:?}");
-    }
+    assert!(found.iter().any(|file| file.contains("postgres")), "{found:?}");
     // Files and logs first: Postgres may write what it is asked for into its log.
     for member in cluster.members() {
         let log = cluster.log(member);

@@ -35,10 +35,10 @@ async fn set_profile(actor: &mut Actor, change: ProfileChange) -> Profile {
 }
 
 pub async fn presence_is_sent_only_to_permitted_users(stage: &Stage<'_>) {
-    let (mut ana, bea) = stage.two().await;
+    let (mut ana, mut bea) = stage.two().await;
     let bea_id = bea.user();
     assert!(!subscribe(&mut ana, bea_id).await.online, "strangers do not see each other");
-    ana.send(bea_id, "m", "hello").await;
+    bea.send(ana.user(), "m", "hello").await;
     // The conversation reaches the mailbox that decides it within moments.
     eventually("Bea to be seen", async || subscribe(&mut ana, bea_id).await.online.then_some(())).await;
 
@@ -119,6 +119,7 @@ pub async fn a_profile_is_set_and_seen(stage: &Stage<'_>) {
 pub async fn a_block_hides_presence_typing_and_receipts(stage: &Stage<'_>) {
     let (mut ana, mut bea) = stage.two().await;
     let (ana_id, bea_id) = (ana.user(), bea.user());
+    ana.send(bea_id, "first", "hi").await;
     let message = bea.send(ana_id, "m", "hello").await;
     ana.hear_event(message.id).await;
     let conversation = message.conversation_id;
@@ -133,16 +134,16 @@ pub async fn a_block_hides_presence_typing_and_receipts(stage: &Stage<'_>) {
     eventually("Bea to be hidden too", async || (!subscribe(&mut ana, bea_id).await.online).then_some(())).await;
     bea.pushes_so_far().await;
     type_in(&mut ana, conversation, true).await;
-    ana.read(conversation, Seq::new(1)).await;
+    ana.read(conversation, message.seq).await;
     // This round trip takes the same path as earlier pushes, so those have arrived when it ends.
     let note = bea.send(bea_id, "note", "anything?").await;
     assert_eq!(note.seq, Seq::new(1));
-    eventually("her own list to know", async || ana.row(conversation).await.filter(|row| row.read_seq == Seq::new(1)))
+    eventually("her own list to know", async || ana.row(conversation).await.filter(|row| row.read_seq == message.seq))
         .await;
     let heard = bea.pushes_so_far().await;
     let leaked: Vec<_> =
         heard.iter().filter(|push| matches!(push, Push::Typing(_) | Push::Receipt(_) | Push::Presence(_))).collect();
     assert!(leaked.is_empty(), "{leaked:?}");
     let row = bea.row(conversation).await.expect("the conversation is there");
-    assert_eq!(row.others_read_seq, Seq::ZERO);
+    assert!(row.others_read_seq < message.seq);
 }

@@ -33,8 +33,9 @@ pub async fn members_report_what_they_could_read_once_each(stage: &Stage<'_>) {
     assert_ne!(filed(&mut bea, report("two", user.clone())).await, first);
     assert_ne!(filed(&mut caro, report("one", user.clone())).await, first, "a stranger, with the same key");
 
-    let nobody = json!({ "user_id": UserId::from_u128(77) });
-    for closed in [message.clone(), conversation.clone(), nobody] {
+    // A refusal would show who has an account.
+    filed(&mut caro, report("nobody", json!({ "user_id": UserId::from_u128(77) }))).await;
+    for closed in [message.clone(), conversation.clone()] {
         assert_eq!(caro.refused(report("closed", closed)).await.code, ErrorCode::NotFound);
     }
     ana.make(once("conversation:add", group, json!({ "user_ids": [caro.user()] }))).await;

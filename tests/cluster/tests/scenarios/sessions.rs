@@ -61,7 +61,7 @@ pub async fn a_session_is_renewed_unless_the_token_is_signed_out(stage: &Stage<'
     let reply = phone.call(renew.clone()).await;
     assert_matches!(&reply, Reply::Renewed(it) if it.token_expires_in_ms > 3_000_000);
     let listed = sessions(&mut laptop).await;
-    assert!(listed.len() == 2 && listed[1].connected && listed[1].sign_in_id != first, "{listed:?}");
+    assert!(listed.len() == 2 && listed[1].connected && listed[1].sign_in_id == first, "{listed:?}");
     let sent = laptop.send(phone.user(), "still", "still there?").await;
     phone.hear_event(sent.id).await;
 

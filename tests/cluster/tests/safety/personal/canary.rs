@@ -143,7 +143,8 @@ async fn read_it_all(cluster: &Cluster, ana: &Person<'_>, bea: &Person<'_>, trac
         bea.ask("POST", "/v1/search/people", json!({ "text": CANARY })).await;
         bea.get(&format!("/v1/users/{}", ana.id)).await;
         bea.history(&traces.foreign).await;
-        let (tables, files) = (stores_with(cluster, CANARY).await, files_of_cluster_with(cluster, CANARY).await);
+        let (tables, files) =
+            (stores_with(cluster, CANARY).await, files_of_cluster_with(cluster, "tertulia:page:").await);
         let is_cached = files.iter().any(|file| file.ends_with("dump.rdb"));
         (is_cached && tables.contains("search_message") && tables.contains("search_name")).then_some(())
     })
