@@ -161,9 +161,9 @@ async fn user_commands_are_available_as_rest_endpoints() {
     let users = ana.get(&format!("/v1/users?user_ids={bea},{}", user("ana"))).await.good(200);
     assert_eq!(users["users"].as_array().unwrap().len(), 2);
     assert_eq!(ana.get(&format!("/v1/users/{bea}")).await.good(200)["user_id"], bea.to_string());
-    let changed = ana.ask("PATCH", "/v1/profile", Some(json!({ "name": "Ana María", "avatar_url": null }))).await;
-    assert_eq!(changed.good(200)["name"], "Ana María");
-    assert_eq!(ana.get("/v1/profile").await.good(200)["shares_presence"], true);
+    let changed = ana.ask("PATCH", "/v1/profile", Some(json!({ "shares_presence": false, "avatar_url": null }))).await;
+    assert_eq!(changed.good(200)["shares_presence"], false);
+    assert_eq!(ana.get("/v1/profile").await.good(200)["shares_presence"], false);
     node.memory().unknown.push(bea);
     assert_eq!(ana.get(&format!("/v1/users/{bea}")).await.problem(404), "not_found");
     assert!(node.memory().readers.iter().all(|reader| *reader == Reader::Member(user("ana"))));

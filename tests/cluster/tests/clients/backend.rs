@@ -92,7 +92,10 @@ impl Stage {
     async fn start_with(package: &str, settings: &[(&str, &str)]) -> Self {
         let mut ports = PortBlock::reserve();
         let (webhook_port, smtp_port) = (ports.take(), ports.take());
-        let mut builder = (Cluster::builder().nodes(1).routers(1).workers(1).stores(1).with_bucket().long_timeouts())
+        // The examples rely on the defaults.
+        let is_example = settings.contains(&("conversations.users_open_direct", "false"));
+        let builder = if is_example { Cluster::builder().with_default_privacy() } else { Cluster::builder() };
+        let mut builder = (builder.nodes(1).routers(1).workers(1).stores(1).with_bucket().long_timeouts())
             .set("auth.api_keys.test.hash", API_KEY_HASH)
             .set("auth.issuers.app.issuer", "my-app")
             .set("auth.issuers.app.audience", "tertulia")

@@ -210,7 +210,7 @@ pub fn remove(context: &mut CommandContext<'_, '_>, append: &Append, users: &[Us
         .filter_map(|&user| Some((user, *context.conversation.member(user)?)))
         .collect();
     if present.is_empty() {
-        return Err(Refusal::NoChange("none of these users is a member".into()).into());
+        return Err(Refusal::NoChange("none of these users is a member; a ban keeps former members out".into()).into());
     }
     let has_admin = present.iter().any(|(_, member)| member.role > Role::Member);
     if has_admin && !context.conversation.allows(append, Act::RemoveAdmin) {

@@ -11,6 +11,7 @@ use tertulia_wire::{
 };
 
 use super::{
+    bans,
     context::CommandContext,
     conversation::{Conversation, Kind},
 };
@@ -288,7 +289,9 @@ impl CommandContext<'_, '_> {
         let group = &*self.conversation;
         let may_add = |user| group.permit(group.relation_by_id(user), Act::Add).is_ok();
         let departure = self.details.departure(self.id, append.sender);
-        let removed_seq = departure.filter(|it| !it.is_voluntary).map(|it| it.seq);
+        // A banned user gets the refusal that says so.
+        let is_banned = bans::is_banned(self, append, append.sender);
+        let removed_seq = departure.filter(|it| !it.is_voluntary && !is_banned).map(|it| it.seq);
         let code = code.filter(|_| append.facts.get().is_none_or(|facts| !facts.inviter_is_barred));
         let is_invited = group.invitation(self.id, code).is_some_and(|it| {
             it.expires_at_ms > self.moment.now_ms && may_add(it.created_by) && removed_seq < Some(it.seq)

@@ -117,6 +117,10 @@ async fn an_erased_account_answers_like_an_unknown_id_also_where_users_are_publi
     assert_eq!(eve.status("/users/ana").await, 404);
     eve.write("/users/ana", "Are you there?").await;
     assert_eq!(eve.status("/users/ana").await, 404);
+
+    let app = Caller::app(cluster);
+    assert_eq!(app.ask("PATCH", "/users/ana", json!({ "name": "Ana" })).await.0, 403, "a nightly sync of names");
+    app.ok("PATCH", "/users/ana", json!({ "name": "Ana", "disabled": false })).await;
 }
 
 #[tokio::test]
@@ -146,6 +150,8 @@ async fn somebody_who_has_left_returns_only_by_choice_and_a_removed_member_needs
     remove().await;
     invite(second).await;
     assert_eq!([join(first).await, join(second).await], ["not_found", "ok"]);
+    assert_eq!(ana.code("POST", &format!("{group}/bans"), json!({ "user_ids": ["bea"] })).await, "ok");
+    assert_eq!(join(second).await, "forbidden");
 }
 
 #[tokio::test]
