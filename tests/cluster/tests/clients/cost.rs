@@ -34,24 +34,25 @@ async fn cost(stage: &Stage, periodic: &BTreeSet<i64>, app: &mut App, [before, a
     cheapest(attempts)
 }
 
-/// A foreground and a first start with 200 conversations. Further nodes may each add a statement for profiles and one for presence.
+/// A foreground and a first start with 200 conversations. Further nodes may each add a statement for profiles, and two for presence if
+/// some conversations are unanswered, as most of these are.
 async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSet<i64> {
     let mut app = App::typescript(&stage.cluster, &account.login);
     app.act("first-start");
     let periodic = stage.periodic_statements().await;
     let (work, answer) = cost(stage, &periodic, &mut app, ["background", "first-start"]).await;
     println!("a first start on {nodes} nodes: {} statements, {} bytes", work.statements, answer["bytes"]);
-    assert!(work.statements <= 70 + 4 * (nodes - 1), "{work:#?}");
+    assert!(work.statements <= 70 + 6 * (nodes - 1), "{work:#?}");
     assert_eq!((&answer["rows"], &answer["badge"]), (&200.into(), &20.into()));
     let (work, _) = cost(stage, &periodic, &mut app, ["background", "foreground"]).await;
     println!("a foreground on {nodes} nodes: {} statements", work.statements);
-    assert!(work.statements <= 4 + 2 * nodes, "{work:#?}");
+    assert!(work.statements <= 5 + 3 * nodes, "{work:#?}");
     periodic
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversations() {
-    let stage = Stage::start(Cluster::builder().nodes(1)).await;
+    let stage = Stage::start(Cluster::builder().with_default_privacy().nodes(1)).await;
     let accounts =
         [stage.account("few", 20).await, stage.account("some", 200).await, stage.account("many", 2000).await];
     let periodic = check_openings(&stage, &accounts[1], 1).await;
@@ -65,7 +66,7 @@ async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversatio
             "{}: the first rows in {first_bytes} bytes; a foreground {} statements, {bytes} bytes",
             account.login.name, work.statements
         );
-        assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 6, "{work:#?}");
+        assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 8, "{work:#?}");
     }
     let slow = App::typescript(&stage.cluster, &accounts[1].login).act("first-start slowly");
     assert!(slow["firstBytes"].as_u64().is_some_and(|bytes| bytes <= 25 * KB), "{}", slow["firstBytes"]);
@@ -76,7 +77,7 @@ async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversatio
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cost_of_opening_an_app_grows_at_most_with_the_number_of_nodes() {
     for nodes in [3, 8] {
-        let stage = Stage::start(Cluster::builder().nodes(nodes)).await;
+        let stage = Stage::start(Cluster::builder().with_default_privacy().nodes(nodes)).await;
         check_openings(&stage, &stage.account("some", 200).await, nodes.into()).await;
     }
 }

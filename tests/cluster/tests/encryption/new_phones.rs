@@ -286,7 +286,7 @@ async fn the_sender_in_the_largest_group_notices_a_removal_and_a_new_recovery_ke
     go_offline(&tara).await;
     let next = Phone::new(&cluster, "bea", "next").await;
     next.client.restore_backup(&key).unwrap();
-    let text = async || message(&next, group, 3).await.content.text;
+    let text = async || message(&next, group, 4).await.content.text;
     becomes("the message after the new key", Some("after".to_owned()), text).await;
 }
 
@@ -405,6 +405,6 @@ async fn a_message_that_a_pause_kept_from_recovery_is_reported_to_its_sender_and
     let shown = async || (tara.client.unreadable_by(id).unwrap(), message(&tara, chat, 1).await.status);
     becomes("the notice", (vec![carl.user()], MessageStatus::Delivered), shown).await;
     tara.client.send_again(id).unwrap();
-    let text = async || message(&carl, chat, 2).await.content.text;
+    let text = async || message(&carl, chat, 3).await.content.text;
     becomes("the copy", Some("during the pause".to_owned()), text).await;
 }

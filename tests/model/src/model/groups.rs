@@ -132,7 +132,7 @@ impl Model {
         };
         let removed_at = self.departure(chat, actor.user)?.filter(|(_, by)| *by != actor.user).map(|(at, _)| at);
         let is_invited = invitation
-            .filter(|no| removed_at < Some(*no))
+            .filter(|no| removed_at < Some(*no) || self.is_banned(chat, actor.user))
             .and_then(|no| group.invitations.get(&no))
             .is_some_and(may_add);
         let is_admitted = (is_invited || group.settings.is_open)

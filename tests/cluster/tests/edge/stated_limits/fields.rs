@@ -48,7 +48,11 @@ pub async fn stored(stage: &Stage, Person { login, scene }: &Person) -> Vec<Valu
 pub async fn settle(stage: &Stage, Person { login, scene }: &Person) {
     let last_seq = stage.ask(login, &scene.request("conversation:get")).await["last_seq"].take();
     eventually("the row of the group", async || {
-        (stage.ask(login, &scene.request("sync")).await["conversations"][0]["last_seq"] == last_seq).then_some(())
+        let rows = stage.ask(login, &scene.request("sync")).await["conversations"].take();
+        rows.as_array()?
+            .iter()
+            .find(|row| row["conversation_id"] == scene.group && row["last_seq"] == last_seq)
+            .map(drop)
     })
     .await;
 }
