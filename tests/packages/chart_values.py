@@ -74,7 +74,9 @@ class Values(unittest.TestCase):
             self.assertEqual(config_of("router", values)["router"], expected, values)
 
     def test_nulls_are_left_out(self) -> None:
-        config = config_of("worker", "config: {tls: null, push: {link_scheme: null}, profiles: {picture_hosts: [a, null]}}")
+        config = config_of(
+            "worker", "config: {tls: null, push: {link_scheme: null}, profiles: {picture_hosts: [a, null]}}"
+        )
         self.assertEqual([config["profiles"], config["tls"]["dir"]], [{"picture_hosts": ["a"]}, "/etc/tertulia-pki"])
 
     def test_a_secret_and_its_file_replace_each_other_but_a_list_and_its_file_add_up(self) -> None:

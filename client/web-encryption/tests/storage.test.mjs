@@ -102,7 +102,11 @@ test("the text of a message that is deleted or disappears is dropped from memory
   const timer = { after_s: 2, from: "sending" };
   const timed = await ana.say(bea, { content: "timed", timer });
   for (const app of [ana, bea]) for (const event of [kept, deleted, timed]) await app.read(event);
-  stage.server.commit(stage.direct(ana, bea), "ana", { kind: "delete", message_id: deleted.id, message_seq: deleted.seq });
+  stage.server.commit(stage.direct(ana, bea), "ana", {
+    kind: "delete",
+    message_id: deleted.id,
+    message_seq: deleted.seq,
+  });
   for (const { client, encryption } of [ana, bea]) {
     const { log } = client.conversation(kept.conversation_id);
     await eventually("both to go", () => [deleted, timed].every(({ id }) => log.find(id).deleted_at_ms));

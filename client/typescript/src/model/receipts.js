@@ -17,6 +17,8 @@ export const refusesReceipt = (/** @type {{ code?: string, message: string }} */
  */
 export function withSource(attachments, { conversation_id, seq }) {
   return attachments?.map((file) =>
-    seq && ONLY_SIGNATURE.test(file.receipt ?? "") ? { ...file, receipt: `${file.receipt}.${conversation_id}.${seq}` } : file,
+    seq && ONLY_SIGNATURE.test(file.receipt ?? "")
+      ? { ...file, receipt: `${file.receipt}.${conversation_id}.${seq}` }
+      : file,
   );
 }
