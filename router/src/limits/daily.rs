@@ -1,4 +1,4 @@
-//! Daily limits in this router's memory, for when Redis does not count them. Pure: time comes from the caller.
+//! Daily limits in this router's memory, which hold when Redis does not answer. Pure: time comes from the caller.
 //!
 //! A user's day begins with the first item that it counts. An item counts once in it, so a retry is free.
 
@@ -36,6 +36,11 @@ struct Day {
 }
 
 impl Days {
+    /// Whether further items would count each time.
+    pub const fn is_full(&self) -> bool {
+        self.items >= ITEMS_MAX
+    }
+
     /// Admits all items, whose ids must differ, or none.
     pub fn count(&mut self, limit_key: LimitKey, limit: Limit, items: &[Item], now: Instant) -> Counted {
         if self.days.get(&limit_key).is_some_and(|day| day.ends <= now) {

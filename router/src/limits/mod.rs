@@ -3,8 +3,8 @@
 //! Invariants: while Redis is up, no window exceeds its limit, except by sessions' sends that are still [`unreported`]. A
 //! command waits for Redis at most `limits.redis_patience_ms`.
 //!
-//! Each router also keeps its own windows. While Redis is down, limits apply per router, and the daily ones
-//! begin anew there. Reads are always counted per router, because they are frequent and must not wait.
+//! Each router also keeps its own windows. While Redis is down, limits apply per router. Reads are always counted per
+//! router, because they are frequent and must not wait.
 //!
 //! The app's back end is not limited. Not here: limits on connections, a router's handshake rate and requests in flight
 //! (see `edge` and `rest`).
@@ -235,7 +235,13 @@ impl Limits {
         };
         let limit = inner.limit(limit_key.action);
         let shared = inner.shared.count_in_day(limit_key, limit, items).await;
-        let counted = shared.unwrap_or_else(|| inner.days.lock().count(limit_key, limit, items, Instant::now()));
+        let mut days = inner.days.lock();
+        let counted = match shared {
+            Some(refused @ Counted::Refused { .. }) => refused,
+            Some(admitted) if days.is_full() => admitted,
+            // Also what Redis has admitted, or one late answer would begin a new day.
+            _ => days.count(limit_key, limit, items, Instant::now()),
+        };
         allowance(limit_key.action, limit, counted).map(drop)
     }
 }
