@@ -1,6 +1,6 @@
 //! What a lane does apart from its commits: it keeps a journal of marks, and loads conversations.
 
-use std::assert_matches;
+use std::{assert_matches, time::Duration};
 
 use futures_util::future::join_all;
 use serde_json::{Value, json};
@@ -91,6 +91,8 @@ async fn a_slow_load_of_one_conversation_does_not_delay_another() {
     let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let cai = Actor::connect(&cluster, 1, "cai", Transport::NativeJson).await.user();
     ana.send(cai, "1", "loaded now").await;
+    // For this long after a take-over, each send looks for its duplicate, which needs the table that is locked below.
+    tokio::time::sleep(Duration::from_secs(5)).await;
 
     let (locker, sql) = (cluster.sql(1).await, cluster.sql(1).await);
     locker.batch_execute("BEGIN; LOCK TABLE conversation").await.unwrap();
