@@ -181,6 +181,10 @@ async fn people_and_uploads_have_daily_limits_with_and_without_redis() {
             eve.ask("POST", "/attachments", file).await.0
         };
         assert_eq!([upload(2).await, upload(2).await, upload(1).await, upload(1).await], [201, 429, 201, 429]);
+        if has_redis {
+            cluster.kill(Member::Redis);
+            assert_eq!([keys("a").await, keys("g").await, upload(1).await], [200, 429, 429], "the day goes on");
+        }
     }
 }
 
