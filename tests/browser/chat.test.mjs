@@ -460,7 +460,10 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByTestId("group-member").fill("Bruno");
     await page.getByRole("option", { name: /Bruno/ }).first().click();
     await page.getByTestId("group-create").click();
-    await page.getByTestId("toast").getByText(/Bruno.* could not be added\. Send an invitation/).waitFor();
+    await page
+      .getByTestId("toast")
+      .getByText(/Bruno.* could not be added\. Send an invitation/)
+      .waitFor();
   });
 
   test("an encrypted conversation is read-only, and what was typed for it stays in the browser", async (context) => {
@@ -470,10 +473,10 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
       .setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
     await page.getByTestId("composer").fill("Half a thought");
     const { message } = await bruno.write(ana, "The last one in the open");
-await bruno.call("PATCH", `/v1/conversations/${message.conversation_id}/settings`, {
-    temp_id: "on",
-    change: { settings: { encryption_on: true } },
-  });
+    await bruno.call("PATCH", `/v1/conversations/${message.conversation_id}/settings`, {
+      temp_id: "on",
+      change: { settings: { encryption_on: true } },
+    });
     await page.getByTestId("notice").getByText("end-to-end encrypted").waitFor();
     assert.deepEqual(
       [await page.getByTestId("composer").isVisible(), await page.getByTestId("upload").count()],
