@@ -17,9 +17,8 @@ const HOSTS_MAX: usize = 20;
 /// The first migration of the release that has changed these defaults.
 const IS_UPGRADED: &str = "SELECT FROM tertulia_schema_history WHERE version >= 40";
 const KEY_DEVICE: &str = "SELECT FROM key_device LIMIT 1";
-/// The newest events that may have ciphertext, by each partition's index on (id). Reading all would take hours.
-const RECENT_BODIES: &str = "SELECT body FROM (SELECT body FROM event ORDER BY id DESC LIMIT 100000) recent \
-     WHERE position('\\xa165'::bytea IN body) > 0 LIMIT 1000";
+/// The events that may have ciphertext. It reads the whole log, unless the reader stops.
+const BODIES: &str = "SELECT body FROM event WHERE position('\\xa165'::bytea IN body) > 0";
 const AVATARS: &str = "SELECT min(avatar_url) FROM profile WHERE avatar_url <> '' GROUP BY split_part(avatar_url, '/', 3) \
      ORDER BY count(*) DESC LIMIT 100";
 /// The settings in which the name `picture_url` is not followed by an empty text.
@@ -84,8 +83,25 @@ impl Store {
 }
 
 async fn uses_encryption(client: &Client) -> Result<bool, StoreError> {
-    let is_encrypted = |row: &Row| row.try_get(0).is_ok_and(has_ciphertext);
-    Ok(!rows(client, KEY_DEVICE).await?.is_empty() || rows(client, RECENT_BODIES).await?.iter().any(is_encrypted))
+    if !rows(client, KEY_DEVICE).await?.is_empty() {
+        return Ok(true);
+    }
+    if rows(client, "SELECT FROM event LIMIT 1").await?.is_empty() {
+        return Ok(false);
+    }
+    tracing::info!("searching the log for encrypted messages; set conversations.encryption to skip this");
+    // A cursor ends the scan at the first hit, and holds few rows at a time.
+    client
+        .batch_execute(&format!("BEGIN; SET LOCAL statement_timeout = 0; DECLARE bodies CURSOR FOR {BODIES}"))
+        .await?;
+    let is_found = loop {
+        let page = client.query("FETCH 100 FROM bodies", &[]).await?;
+        if page.is_empty() || page.iter().any(|row| row.try_get(0).is_ok_and(has_ciphertext)) {
+            break !page.is_empty();
+        }
+    };
+    client.batch_execute("COMMIT").await?;
+    Ok(is_found)
 }
 
 async fn picture_hosts(client: &Client) -> Result<Vec<String>, StoreError> {

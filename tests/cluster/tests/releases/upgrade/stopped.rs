@@ -12,6 +12,10 @@ const ROUTER: Member = Member::Router(1);
 /// Changes with each migration, and with the functions.
 const SCHEMA: &str = "SELECT format('%s %s %s', max(version), obj_description('slot_parents'::regproc, 'pg_proc'), tables_are_shared()) \
      FROM tertulia_schema_history";
+/// Events that look like ciphertext at first sight, with higher ids than any real one.
+const MANY_NEWER_EVENTS: &str = "INSERT INTO event (conversation_id, id, sender_id, seq, message_no, created_at_ms, payload_hash, slot, kind, temp_id, body) \
+     SELECT id, id, id, 1, 1, 0, 0, 0, 1, 'filler', '\\xa165' \
+     FROM generate_series(1, 100001) n, CAST('7f' || lpad(to_hex(n), 30, '0') AS uuid) id";
 
 async fn start_all(cluster: &Cluster, settings: &[(&str, &str)]) {
     NODES.into_iter().chain([ROUTER]).for_each(|member| cluster.start_with(member, settings));
@@ -185,7 +189,9 @@ async fn a_store_with_pictures_or_encryption_is_upgraded_only_once_their_keys_ar
     let sealed =
         json!({ "temp_id": "1", "ciphertext": "AAAA", "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "a" });
     send("POST", &format!("/v1/users/{gil}/messages"), sealed).await;
+    cluster.sql(1).await.batch_execute(MANY_NEWER_EVENTS).await.unwrap();
     let (passes, printed) = check(&[]);
+    cluster.sql(1).await.batch_execute("DELETE FROM event WHERE temp_id = 'filler'").await.unwrap();
     for expected in ["faces.test, logos.test", "profiles.picture_hosts", "conversations.encryption"] {
         assert!(!passes && printed.contains(expected), "{printed}");
     }
