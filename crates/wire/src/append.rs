@@ -170,6 +170,9 @@ pub struct AppendFacts {
     /// For opening a direct conversation: the user who was named first. The pair is in the order of their ids.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_user: Option<UserId>,
+    /// For opening a direct conversation: the two are not yet each other's contacts, so one that a user has begun is opened too.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub introduces: bool,
     /// For a ban: whether the router then starts to remove the banned user's messages.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub removes_messages: bool,

@@ -101,6 +101,16 @@ impl EventFacts {
         facts
     }
 
+    /// Whether it is another user's shadowed event.
+    fn is_hidden_from(&self, user: UserId) -> bool {
+        self.kind.behind_shadow().is_some() && self.sender != user
+    }
+
+    /// Whether it would show the user a direct conversation that has nothing in it for them.
+    pub fn announces_nothing_to(&self, user: UserId) -> bool {
+        self.is_hidden_from(user) && self.conversation.is_direct() && self.message_no == MessageNo::ZERO
+    }
+
     fn read_body(&mut self, record: &EventRecord) {
         let Ok(body) = decode_group(&record.body) else { return };
         self.settings_seq = body.settings_seq.or(body.settings.get().map(|it| it.seq));
@@ -295,6 +305,8 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         read_up_to(&mut begun, event.seq, event.message_no);
     } else if event.sender == user {
         fold_own(&mut begun, event);
+    } else if event.is_hidden_from(user) {
+        hide(&mut begun);
     }
     inherit(&mut begun, row, user, event);
     note_acceptance(&mut begun, user, event);
@@ -362,13 +374,11 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
     if event.settings_seq.is_some() {
         changed.fields = with_settings(changed.fields, event);
     }
-    if event.is_bookkeeping {
+    if event.is_bookkeeping || event.is_hidden_from(user) {
         changed.last_at_ms = row.last_at_ms;
-        changed.fields.change(|fields| {
-            if let Some(kept) = fields.kept.as_mut().filter(|kept| kept.hidden_seq >= row.last_seq) {
-                (kept.hidden_seq, kept.version) = (kept.hidden_seq.max(event.seq), kept.version + 1);
-            }
-        });
+        if row.fields.get().and_then(|it| it.kept.as_ref()).is_some_and(|kept| kept.is_hidden_at(row.last_seq)) {
+            hide(&mut changed);
+        }
     }
     if event.sender == user {
         fold_own(&mut changed, event);
@@ -376,6 +386,14 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
     inherit(&mut changed, Some(row), user, event);
     note_acceptance(&mut changed, user, event);
     changed
+}
+
+/// Keeps the conversation off the user's list until its next event.
+fn hide(row: &mut InboxRow) {
+    row.fields.change(|fields| {
+        let kept = fields.kept.get_or_insert_default();
+        (kept.hidden_seq, kept.version) = (kept.hidden_seq.max(row.last_seq), kept.version + 1);
+    });
 }
 
 /// Folds the user's own event, which marks everything before it as read. A message that was sent on the user's behalf,

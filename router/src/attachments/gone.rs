@@ -28,9 +28,9 @@ impl GoneFiles {
         Self { attachments, grace_ms: i64::try_from(grace_ms).unwrap_or(i64::MAX) }
     }
 
-    /// The keys of a new message's files that are old enough to be gone.
+    /// The keys of a message's or an edit's files that are old enough to be gone.
     pub fn candidates(&self, append: &Append, now_ms: i64) -> Vec<String> {
-        let Action::Message { body } = &append.action else { return Vec::new() };
+        let (Action::Message { body } | Action::Edit { body, .. }) = &append.action else { return Vec::new() };
         let is_old = |key: &String| uploaded_at_ms(key).is_some_and(|at_ms| now_ms - at_ms >= self.grace_ms);
         attached_files(body).into_iter().map(|file| file.key).filter(is_old).collect()
     }

@@ -22,6 +22,13 @@ impl Steps<'_> {
         Ok([with(WhoAddsMe::Nobody), self.without_contact(adder, with(WhoAddsMe::Contacts)).await?].concat())
     }
 
+    /// Whether one of the two has not accepted the other.
+    pub async fn lack_contact(&self, one: UserId, other: UserId) -> Result<bool, Failure> {
+        let ask = |user, other| self.ask_about(StrangersRead::new(user, vec![other], Approach::Contact));
+        let (first, second) = tokio::try_join!(ask(one, other), ask(other, one))?;
+        Ok(!(first.is_empty() && second.is_empty()))
+    }
+
     /// Those of `others` who do not have `user` among their contacts.
     async fn without_contact(&self, user: UserId, mut others: Vec<UserId>) -> Result<Vec<UserId>, Failure> {
         if others.is_empty() {

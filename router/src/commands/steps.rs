@@ -21,10 +21,10 @@ use tokio::time::Instant;
 use super::{Failure, Outcome};
 use crate::limits::Limits;
 
-/// The users whose `who_adds_me` setting must allow this command to add them.
+/// The users whom this command adds to a group.
 pub(super) fn newcomers(append: &Append) -> &[UserId] {
-    match (&append.action, append.authority) {
-        (Action::Create { users, .. } | Action::Add { users }, Authority::Member) => users,
+    match &append.action {
+        Action::Create { users, .. } | Action::Add { users } => users,
         _ => &[],
     }
 }
@@ -96,11 +96,15 @@ impl Steps<'_> {
     }
 
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
-        let mut append = append.clone();
-        // Those who are left out count too, because their ids are stored.
-        self.limits.admit_people(append.sender, Some(append.conversation), newcomers(&append)).await?;
-        let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
-        append.facts.change(|facts| facts.unwilling.extend(unwilling));
+        let (users, mut append) = (newcomers(append), append.clone());
+        let mut left_out = Vec::new();
+        if append.authority == Authority::Member {
+            // Those who are left out count too, because their ids are stored.
+            self.limits.admit_people(append.sender, Some(append.conversation), users).await?;
+            left_out = self.unwilling(append.sender, users).await?;
+        }
+        left_out.extend(self.profiles(users).await?.iter().filter(|it| it.was_erased()).map(|it| it.user));
+        append.facts.change(|facts| facts.unwilling.extend(left_out));
         self.append(append).await
     }
 

@@ -259,6 +259,11 @@ impl ProfileRecord {
         self.disabled && self.name.is_none() && self.fields.get().is_none_or(|it| it.merged_into.is_none())
     }
 
+    /// An erasure also turns presence off, which tells it from an account that was disabled before it had a name.
+    pub fn was_erased(&self) -> bool {
+        self.is_erased() && !self.shares_presence
+    }
+
     /// The part of the profile that other users see.
     pub fn public(&self) -> crate::client::Profile {
         let ProfileFields { custom, app_data, merged_into, avatar_from_app, .. } = self.fields.value();

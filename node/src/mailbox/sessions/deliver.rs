@@ -129,7 +129,7 @@ impl Sessions {
         let is_large = size_of(&event.view) == GroupSize::Large;
         // In a large group, a mention only updates the inbox row. Sessions get the message by its announcement.
         let is_mention = is_large && event.record.kind == EventKind::Message && event.record.sender != to.user;
-        let is_pushed = !is_mention && !event.record.is_imported();
+        let is_pushed = !is_mention && !event.record.is_imported() && !facts.announces_nothing_to(to.user);
         let joined_seq = match to.membership {
             Membership::StaysSince(seq) => Some(seq),
             Membership::Joins => Some(

@@ -83,6 +83,7 @@ impl KeptFacts {
             unwilling: _,
             former_ids: _,
             inviter_is_barred: _,
+            introduces: _,
             held_at_ms: _,
             locks_ban: _,
             reaction_of: _,

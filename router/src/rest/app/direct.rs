@@ -56,7 +56,6 @@ pub async fn open_direct_as_app(
         app.allow_settings(change, |setting| setting.direct_scope)?;
     }
     let (ask, mut append) = (app.ask(), opening.into_append(rand::random()));
-    append.facts.change(|facts| facts.first_user = Some(user_id));
     let conversation_id = append.conversation;
     app.concerns(conversation_id);
     let (one, other) = tokio::try_join!(ask.profile(user_id), ask.profile(other_id))?;
@@ -64,6 +63,8 @@ pub async fn open_direct_as_app(
         let detail = "one of the users was merged into another account; use the id of that account";
         return Err(Problem::new(ErrorCode::Forbidden, detail));
     }
+    let introduces = ask.steps().lack_contact(user_id, other_id).await?;
+    append.facts.change(|facts| (facts.first_user, facts.introduces) = (Some(user_id), introduces));
     if let Err(problem) = ask.steps().append(append).await.map_err(Problem::from)
         && problem.code() != ErrorCode::NoChange
     {

@@ -159,9 +159,7 @@ pub async fn change_user_as_app(
     let change = SetProfile { user, origin: SetProfile::FROM_APP, name, avatar_url, shares_presence, disabled, fields };
     let own = change.fields.value();
     let is_personal = change.name.is_some() || change.avatar_url.is_some() || own.custom.or(own.app_data).is_some();
-    // An erasure also turns presence off, which tells it from an account that was disabled before it had a name.
-    let was_erased = |it: ProfileRecord| it.is_erased() && !it.shares_presence;
-    if is_personal && disabled != Some(false) && app.ask().profile(user).await?.is_some_and(was_erased) {
+    if is_personal && disabled != Some(false) && app.ask().profile(user).await?.is_some_and(|it| it.was_erased()) {
         return Err(Problem::new(
             ErrorCode::Forbidden,
             "this user was erased; to begin anew, also send `disabled: false`",

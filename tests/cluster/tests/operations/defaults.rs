@@ -1,4 +1,4 @@
-//! Every way to production ends up with the built-in defaults, and a copy of the previous release's file is told where it does not.
+//! The package, the container and the chart change no default. `--check` and `doctor` name the former defaults in an old `cluster.toml`.
 
 use std::{
     env, fs,

@@ -132,6 +132,7 @@ async fn sanctions_apply_on_every_transport_and_after_a_take_over() {
         sanctions::imposing_is_idempotent_and_bounded(&stage),
         shadow::only_its_sender_and_the_app_see_what_a_shadowed_user_writes(&stage),
         shadow::a_large_group_hides_it_too(&stage),
+        shadow::a_first_message_shows_no_conversation(&stage),
     );
     stage.ends_well();
     sanctions::they_hold_after_a_take_over(&stage).await;

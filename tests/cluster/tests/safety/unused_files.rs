@@ -81,8 +81,11 @@ async fn a_users_unsent_upload_goes_after_a_week_and_the_back_ends_only_by_the_o
     assert_eq!(unused(&cluster, &[]), [key(&unsent), key(&as_user)]);
     pass_days(&cluster, 1).await;
     assert_eq!(unused(&cluster, &["--include-app"]), [key(&of_app), key(&as_user)]);
-    let refusal = ana.refused(send(notes, json!({ "attachments": [unsent] }))).await;
-    assert_eq!((refusal.code, refusal.retryable), (ErrorCode::BadRequest, false));
+    let edit = once("dm:edit", notes, json!({ "message_id": sent.id, "attachments": [unsent] }));
+    for write in [send(notes, json!({ "attachments": [unsent] })), edit] {
+        let refusal = ana.refused(write).await;
+        assert!(refusal.code == ErrorCode::BadRequest && refusal.message.contains("deleted"), "{refusal:?}");
+    }
 
     assert_eq!(cluster.ctl_ok(&["unused-files", "--include-app", "--delete"]), "", "all are recent");
     assert_eq!(unused(&cluster, &["--delete"]), [key(&as_user)]);

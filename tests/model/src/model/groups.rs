@@ -109,7 +109,9 @@ impl Model {
         let agrees = |user: &User| self.accounts[user].may_be_added_by(actor.user) && !is_merged(user);
         defined(!actor.is_backend || !users.iter().any(is_merged))?;
         let mut willing = Vec::new();
-        for user in users.iter().filter(|it| actor.is_backend || self.belongs_to(**it, team)) {
+        for user in
+            users.iter().filter(|it| !self.accounts[it].is_erased && (actor.is_backend || self.belongs_to(**it, team)))
+        {
             willing.extend((actor.is_backend || agrees(user) && self.may_reach(actor.user, *user)?).then_some(user));
         }
         Some(willing)

@@ -45,7 +45,7 @@ pub fn decide(
 pub fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
     if has_begun(context.conversation) {
-        return false;
+        return append.is_imported() || append.facts.get().is_some_and(|facts| facts.introduces);
     }
     teams::assign(context, append);
     begin(context);

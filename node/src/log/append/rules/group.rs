@@ -142,7 +142,11 @@ fn add(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) 
         may_add(context, append, it.user) && !(append.authority == Authority::Member && has_left(it.user))
     });
     if members.is_empty() {
-        return Err(Refusal::NotAllowed("these users do not allow you to add them; send them an invitation".into()));
+        let why = match append.authority {
+            Authority::Member => "these users do not allow you to add them; send them an invitation",
+            _ => "these users were erased; to let one begin anew, set their `disabled` to false",
+        };
+        return Err(Refusal::NotAllowed(why.into()));
     }
     grow(context, members)
 }

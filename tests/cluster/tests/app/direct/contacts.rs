@@ -78,6 +78,12 @@ async fn the_back_end_makes_contacts_by_a_direct_conversation_and_acquaintances_
     let (_online, mut anas) = (cluster.connect(1, "id:bea").await, cluster.connect(1, "id:ana").await);
     assert!(watch(&mut anas, id("bea")).await);
 
+    assert_eq!(ana.write("/users/gus", "hi").await, "ok");
+    assert_eq!(added(&ana, &["gus"]).await, [""; 0]);
+    let open = async || app.ok("PUT", "/direct/ana/gus", json!({})).await["last_seq"].take();
+    assert_eq!([open().await, open().await], [2, 2], "opened once, though a user wrote first");
+    assert_eq!(added(&ana, &["gus"]).await, ["gus"]);
+
     let finn = Caller::user(cluster, "finn").await;
     assert_eq!(finn.get("/profile").await["who_adds_me"], "contacts");
     assert_eq!(finn.ok("PATCH", "/profile", json!({ "who_adds_me": "everybody" })).await["who_adds_me"], "everybody");
@@ -109,7 +115,7 @@ async fn rows_that_do_not_say_who_has_answered_are_decided_by_the_log() {
 }
 
 #[tokio::test]
-async fn an_erased_account_answers_like_an_unknown_id_also_where_users_are_public() {
+async fn an_erased_account_is_hidden_and_joins_no_group_also_where_users_are_public() {
     let cluster = &builder().set("search.people", true).start().await;
     let (_ana, eve) = (Caller::user(cluster, "ana").await, Caller::user(cluster, "eve").await);
     assert_eq!(eve.status("/users/ana").await, 200);
@@ -119,8 +125,10 @@ async fn an_erased_account_answers_like_an_unknown_id_also_where_users_are_publi
     assert_eq!(eve.status("/users/ana").await, 404);
 
     let app = Caller::app(cluster);
+    assert_eq!([added(&eve, &["ana", "bea"]).await, added(&app, &["ana", "bea"]).await], [["bea"], ["bea"]]);
     assert_eq!(app.ask("PATCH", "/users/ana", json!({ "name": "Ana" })).await.0, 403, "a nightly sync of names");
     app.ok("PATCH", "/users/ana", json!({ "name": "Ana", "disabled": false })).await;
+    assert_eq!(added(&app, &["ana"]).await, ["ana"]);
 }
 
 #[tokio::test]

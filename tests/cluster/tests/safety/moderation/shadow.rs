@@ -103,3 +103,22 @@ pub async fn a_large_group_hides_it_too(stage: &Stage) {
         assert_eq!(read.pages[0].events[1].content.is_some(), sees_it);
     }
 }
+
+pub async fn a_first_message_shows_no_conversation(stage: &Stage) {
+    let (mut walt, mut xia) =
+        (stage.actor("walt", Transport::NativeJson).await, stage.actor("xia", Transport::NativeJson).await);
+    let shadow = json!({ "kind": "shadow", "reason": "Spam." });
+    let sanction = stage.known_to("walt", stage.impose(walt.user(), shadow)).await;
+    let is_hidden = async |xia: &mut Actor, last: &Event| {
+        let row = async || xia.row(last.conversation_id).await.filter(|row| row.last_seq == last.seq);
+        eventually("the row", row).await.kept.is_some_and(|kept| kept.is_hidden_at(last.seq))
+    };
+    walt.send(xia.user(), "1", CANARY).await;
+    let second = walt.send(xia.user(), "2", CANARY).await;
+    assert!(is_hidden(&mut xia, &second).await);
+
+    stage.known_to("walt", stage.lift(&sanction)).await;
+    let open = walt.send(xia.user(), "3", "hello").await;
+    assert_eq!(xia.hear(|push| event_of(push).map(|it| it.id)).await, open.id, "the first push");
+    assert!(!is_hidden(&mut xia, &open).await);
+}
