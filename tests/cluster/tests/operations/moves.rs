@@ -179,10 +179,16 @@ async fn an_aborted_move_can_be_rerun_and_a_copy_stuck_after_a_crash_restarts() 
         let id = copying(&cluster).await;
         // As if a table were being copied. Another subscriber's slot must stay, and is dropped here once the move has ended.
         let source = cluster.sql(1).await;
-        let sync_slots = "SELECT pg_create_logical_replication_slot(format('pg_%s_sync_1_%s', s.oid, system), 'pgoutput') \
+        let sync_slots = "SELECT format('pg_%s_sync_1_%s', s.oid, system) \
                           FROM pg_subscription s, pg_control_system(), unnest(ARRAY[system_identifier, 7]) system";
         source.batch_execute("CREATE PUBLICATION of_the_app").await.expect("it can be made");
-        assert_eq!(source.execute(sync_slots, &[]).await.expect("they can be made"), 2);
+        let names = source.query(sync_slots, &[]).await.expect("the store answers");
+        assert_eq!(names.len(), 2);
+        // In a statement that scans a table, Postgres can fail to create a slot.
+        for name in names.iter().map(|row| row.get::<_, &str>(0)) {
+            let create = "SELECT pg_create_logical_replication_slot($1::text::name, 'pgoutput')";
+            source.execute(create, &[&name]).await.expect("it can be made");
+        }
         // A clean-up that is stuck says so, and goes on once it can.
         let holder = cluster.sql(2).await;
         holder.batch_execute("BEGIN; LOCK slot_move IN SHARE MODE").await.expect("it is locked");
