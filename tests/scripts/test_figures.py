@@ -71,7 +71,7 @@ class Copy(unittest.TestCase):
         def rate(per_s, **fields):
             latency = {"delivery_p95_ms": 200, "request_p95_ms": 500, "notification_p95_ms": 5000}
             cpu = {"servers_cpu_us": 5000, "cpu_us": {"server": 2000, "postgres": 3000}}
-            whole = {"undelivered": 0, "unnotified": 0, "faults": {}}
+            whole = {"undelivered": 0, "unnotified": 0, "skipped": 0, "faults": {}}
             return {"what": "messages", "per_s": per_s, **latency, **cpu, **whole, **fields}
 
         mix = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}

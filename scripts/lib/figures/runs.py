@@ -21,6 +21,7 @@ DAY_LIMITS = {
     "notification_p95_ms": 5000,
     "undelivered": 0,
     "unnotified": 0,
+    "skipped": 0,
 }
 
 

@@ -166,6 +166,11 @@ impl Session {
         self.send_frame(encode_commands(self.format, &[(id, command)])).await
     }
 
+    /// Sends commands in one frame, with ids that the caller chooses.
+    pub async fn send_together(&mut self, commands: &[(CommandId, &Command)]) -> anyhow::Result<()> {
+        self.send_frame(encode_commands(self.format, commands)).await
+    }
+
     /// For a mark, or typing.
     pub async fn send_without_reply(&mut self, command: &Command) -> anyhow::Result<()> {
         self.send_frame(encode_without_reply(self.format, command)).await

@@ -31,6 +31,10 @@ pub enum ClientKind {
     /// This checkout's client, which fetches what is on screen.
     #[serde(rename = "current")]
     Current,
+    /// The client of 0.6.0, which sends each command in a frame of its own.
+    #[value(name = "0.6.0")]
+    #[serde(rename = "0.6.0")]
+    Previous,
     /// An XMPP client, for ejabberd.
     #[serde(rename = "xmpp")]
     Xmpp,

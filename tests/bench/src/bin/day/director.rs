@@ -1,4 +1,4 @@
-//! Decides who does what and when. Actions are due at fixed times, however slow the servers are.
+//! Decides who does what and when. Actions are due at random times, however slow the servers are.
 
 use std::{cell::RefCell, net::SocketAddr, rc::Rc, time::Duration};
 
@@ -93,7 +93,7 @@ pub async fn serve(
     let tally = Rc::new(RefCell::new(Tally::new()));
     let users = match client {
         ClientKind::Xmpp => start_xmpp_apps(population, routers[0], &tally).await?,
-        ClientKind::Current => start_apps(population, routers, &tally).await?,
+        ClientKind::Current | ClientKind::Previous => start_apps(population, client, routers, &tally).await?,
     };
     let (bodies, random) = (Bodies::new(None), StdRng::seed_from_u64(population.group as u64));
     let mut director = Director { population, users, bodies, random, tally: tally.clone() };
@@ -115,13 +115,14 @@ pub async fn serve(
 
 async fn start_apps(
     population: Population,
+    client: ClientKind,
     routers: &[SocketAddr],
     tally: &Rc<RefCell<Tally>>,
 ) -> anyhow::Result<Vec<User>> {
     let signed_in = fill::sign_in(population, routers[population.group % routers.len()], population.users).await?;
     let start = async |(number, signed_in): (usize, &SignedIn)| {
         let (id, router) = (signed_in.user.user_id, routers[number % routers.len()]);
-        let mut phone = Phone::new(App::new(id), router, signed_in.token.clone(), tally.clone());
+        let mut phone = Phone::new(App::new(id), client, router, signed_in.token.clone(), tally.clone());
         phone.restore(Session::open(router, Format::Json, signed_in).await?).await?;
         Ok(User::start(id, |actions| phone.run(actions)))
     };
@@ -172,12 +173,12 @@ impl Director {
         arrived
     }
 
-    /// Takes each step so many times a second, at even intervals.
+    /// Takes each step so many times a second, at random times.
     async fn play(&mut self, steps: &[(Step, f64)], time: Duration) {
         let (start, mut all) = (Instant::now(), Vec::new());
         for &(step, per_s) in steps {
-            let (count, offset) = ((per_s * time.as_secs_f64()).round(), self.random.random::<f64>());
-            all.extend((0..count as u64).map(|nth| (start + time.mul_f64((nth as f64 + offset) / count), step)));
+            let count = (per_s * time.as_secs_f64()).round() as u64;
+            all.extend((0..count).map(|_| (start + time.mul_f64(self.random.random()), step)));
         }
         all.sort_by_key(|(due, _)| *due);
         for (due, step) in all {

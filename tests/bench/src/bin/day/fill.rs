@@ -1,4 +1,5 @@
-//! Creates a population through the client protocol. Each conversation gets one message, and a tenth of each user's stay unread.
+//! Creates a population through the client protocol. Neighbours have each written once, so they are each other's
+//! contacts. Older conversations get one message. A tenth of each user's conversations stay unread.
 
 use std::net::SocketAddr;
 
@@ -43,12 +44,14 @@ pub async fn fill(population: Population, routers: &[SocketAddr]) -> anyhow::Res
     perform(&people, routers, |from| older[from].iter().map(|&to| message(from, to)).collect()).await?;
 
     let (users, later, earlier) = (&people[..population.users], 0..NEIGHBOURS / 2, NEIGHBOURS / 2..NEIGHBOURS);
+    let greetings = |user| earlier.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
+    perform(users, routers, greetings).await?;
     let messages = |user| later.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
     perform(users, routers, messages).await?;
 
     let read = |user, nth| {
         let conversation_id = DirectPair::new(id(user), id(population.neighbour(user, nth))).conversation_id();
-        Command::Read(Mark { conversation_id, seq: Seq::new(1) })
+        Command::Read(Mark { conversation_id, seq: Seq::new(2) })
     };
     let reads = |user| earlier.clone().skip(NEIGHBOURS / 10).map(|nth| read(user, nth)).collect();
     perform(users, routers, reads).await?;

@@ -1,6 +1,6 @@
 //! `tertulia-bench-day`: the traffic of phones over a day, as the TypeScript client sends it under the kits' screens.
 //!
-//! `scripts/bench day` runs it. A run fails (exit code 1) if a command is refused, or a message reaches nobody.
+//! `scripts/bench day` runs it. A run fails (exit code 1) if a command is refused, a message reaches nobody, or an action is skipped.
 
 mod app;
 mod chat;

@@ -5,16 +5,20 @@ use std::{cell::RefCell, collections::HashMap, net::SocketAddr, rc::Rc, time::Du
 use anyhow::bail;
 use tertulia_backoff::Backoff;
 use tertulia_bench::connection::{Receive, Session, hello, retry_after};
-use tertulia_shard_map::{Rev, UserId};
+use tertulia_shard_map::{InstallationId, Rev, UserId};
 use tertulia_wire::client::{
     ClientEventKind, Command, CommandId, Format, Outbound, Push, Reply, SyncQuery, decode_outbound,
 };
+use tertulia_wire::limits::CLIENT_FRAME_ENVELOPES;
 use tokio::{
     sync::{Semaphore, mpsc},
     time::{Instant, sleep, sleep_until},
 };
 
-use crate::{app::App, tally::Tally};
+use crate::{
+    app::{App, ClientKind},
+    tally::Tally,
+};
 
 const MARK_INTERVAL: Duration = Duration::from_millis(400);
 const BACKOFF: Backoff = Backoff::from_millis(400, 15_000);
@@ -39,8 +43,10 @@ pub enum Action {
 
 pub struct Phone {
     app: App,
+    client: ClientKind,
     router: SocketAddr,
     token: String,
+    installation: InstallationId,
     tally: Rc<RefCell<Tally>>,
     /// The connections that have failed since the last welcome.
     failures: u32,
@@ -68,8 +74,9 @@ fn pause(at_least: Option<Duration>, failures: u32) -> Duration {
 }
 
 impl Phone {
-    pub const fn new(app: App, router: SocketAddr, token: String, tally: Rc<RefCell<Tally>>) -> Self {
-        Self { app, router, token, tally, failures: 0, is_current: false }
+    pub fn new(app: App, client: ClientKind, router: SocketAddr, token: String, tally: Rc<RefCell<Tally>>) -> Self {
+        let installation = InstallationId::from_u128(rand::random());
+        Self { app, client, router, token, installation, tally, failures: 0, is_current: false }
     }
 
     /// Gives the app the state of one that has been used before.
@@ -120,7 +127,8 @@ impl Phone {
         due: Instant,
         actions: &mut mpsc::UnboundedReceiver<(Action, Instant)>,
     ) -> anyhow::Result<()> {
-        let hello = hello(&self.token, Some(self.app.rev).filter(|rev| *rev > Rev::ZERO));
+        let mut hello = hello(&self.token, Some(self.app.rev).filter(|rev| *rev > Rev::ZERO));
+        hello.installation = (self.client == ClientKind::Current).then_some(self.installation);
         self.tally.borrow_mut().sent(&Command::Hello(hello.clone()));
         let session = {
             let _permit = CONNECTING.acquire().await?;
@@ -131,6 +139,9 @@ impl Phone {
         self.app.out.clear();
         self.app.welcomed(session.rev);
         let mut link = Link { session, last_id: 1, waiting: HashMap::new(), refused: Vec::new(), marks_at: None };
+        if self.client == ClientKind::Current {
+            self.send_opening(&mut link).await?;
+        }
         loop {
             self.flush(&mut link).await?;
             self.set_current(link.waiting.is_empty() && link.refused.is_empty());
@@ -167,6 +178,19 @@ impl Phone {
             }
             Action::Foreground | Action::Background | Action::FirstStart => {}
         }
+    }
+
+    /// Sends the commands that follow the welcome in one frame.
+    async fn send_opening(&mut self, link: &mut Link) -> anyhow::Result<()> {
+        let commands = Vec::from_iter(self.app.out.drain(..self.app.out.len().min(CLIENT_FRAME_ENVELOPES)));
+        let numbered = Vec::from_iter((link.last_id + 1..).zip(&commands));
+        link.session.send_together(&numbered).await?;
+        for command in commands {
+            self.tally.borrow_mut().sent(&command);
+            link.last_id += 1;
+            link.waiting.insert(link.last_id, Request { command, first_sent: Instant::now(), refusals: 0 });
+        }
+        Ok(())
     }
 
     async fn flush(&mut self, link: &mut Link) -> anyhow::Result<()> {

@@ -15,7 +15,7 @@ use tokio::{
 };
 
 use crate::{
-    app::App,
+    app::{App, ClientKind},
     phone::{Action, Phone},
     tally::Tally,
 };
@@ -28,7 +28,7 @@ pub async fn replay(router: SocketAddr, token: String) -> anyhow::Result<()> {
     let (app, tally) = (App::new(session.user), Rc::new(RefCell::new(Tally::recording())));
     session.close().await?;
     let (actions, queue) = mpsc::unbounded_channel();
-    spawn_local(Phone::new(app, router, token, tally.clone()).run(queue));
+    spawn_local(Phone::new(app, ClientKind::Current, router, token, tally.clone()).run(queue));
     while let Some(line) = spawn_blocking(|| std::io::stdin().lines().next()).await? {
         let line = line?;
         let action = match line.split_whitespace().collect::<Vec<_>>()[..] {

@@ -30,7 +30,7 @@ pub struct Report {
 impl Report {
     pub fn has_faults(&self) -> bool {
         !self.faults.is_empty()
-            || self.rates.iter().any(|it| it.undelivered + it.unnotified > 0 || !it.faults.is_empty())
+            || self.rates.iter().any(|it| it.undelivered + it.unnotified + it.skipped > 0 || !it.faults.is_empty())
     }
 }
 
@@ -66,6 +66,8 @@ pub struct Rate {
     servers_cpu_us: f64,
     cpu_us: BTreeMap<String, f64>,
     bytes: f64,
+    /// What Postgres's processes have for themselves at the end, without the shared buffers.
+    postgres_private_mb: u64,
     delivery_p95_ms: u64,
     request_p95_ms: u64,
     notification_p95_ms: u64,
@@ -79,7 +81,12 @@ pub struct Rate {
 impl Rate {
     /// `notifications` has a line for each that has reached the push service: its event's id, and the time. Those of events
     /// before `began_ms` do not count.
-    pub fn new(load: Load, counts: Counts, used: &Cpu, (notifications, began_ms): (&str, u64)) -> Self {
+    pub fn new(
+        load: Load,
+        counts: Counts,
+        (used, postgres_kib): (&Cpu, u64),
+        (notifications, began_ms): (&str, u64),
+    ) -> Self {
         let delay_ms = |line: &str| {
             let (event, at_ms) = line.split_once(' ')?;
             let created_ms = (event.parse::<EventId>().ok()?.to_u128() >> 80) as u64;
@@ -96,6 +103,7 @@ impl Rate {
             load,
             servers_cpu_us: cpu_us.iter().filter(|(kind, _)| *kind != "bench").map(|(_, us)| us).sum(),
             cpu_us,
+            postgres_private_mb: postgres_kib * 1024 / 1_000_000,
             bytes: (counts.bytes as f64 / count).round(),
             undelivered: counts.expected_deliveries.saturating_sub(counts.delivery_ms.len() as u64),
             unnotified: counts.expected_notifications.saturating_sub(notification_ms.len() as u64),
@@ -147,13 +155,14 @@ impl fmt::Display for Rate {
             skipped,
             ..
         } = self;
-        let Self { delivery_p95_ms, request_p95_ms, notification_p95_ms, commands, .. } = self;
+        let Self { delivery_p95_ms, request_p95_ms, notification_p95_ms, commands, postgres_private_mb, .. } = self;
         writeln!(f, "{what}: {per_s} a second for {seconds} s")?;
         writeln!(f, "  for each: {servers_cpu_us} µs of the servers' CPU {cpu_us:?}, and {bytes} bytes to the apps")?;
         writeln!(
             f,
             "  p95: delivery {delivery_p95_ms} ms, requests {request_p95_ms} ms, notifications {notification_p95_ms} ms"
         )?;
+        writeln!(f, "  Postgres's private memory: {postgres_private_mb} MB")?;
         writeln!(f, "  commands: {commands:?}")?;
         writeln!(f, "  {undelivered} messages not delivered, {unnotified} not notified, {skipped} actions skipped")?;
         write_kinds(f, &self.faults)

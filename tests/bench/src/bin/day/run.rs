@@ -57,7 +57,9 @@ pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Re
         sleep(NOTIFIED_WITHIN);
         counts.add(take_counts(&mut groups)?);
         let notifications = std::fs::read_to_string(&run.notifications)?;
-        let measured = Rate::new(load, counts, &used, (&notifications, began_ms));
+        let postgres_kib =
+            processes.memory_kib()?.into_iter().find_map(|(name, kib)| kib.filter(|_| name == "postgres"));
+        let measured = Rate::new(load, counts, (&used, postgres_kib.unwrap_or(0)), (&notifications, began_ms));
         print!("{measured}");
         report.rates.push(measured);
         Ok(used)
