@@ -168,9 +168,11 @@ export class Intake {
       const mine = event.sender_id === me;
       const item = mine && outbox.remove(event.temp_id);
       if (item) this.#parts.committed(item, event);
-      if (conversation.peerId && (isNew || event.seq > conversation.sinceSeq) && isIntroduction(conversation, event)) {
-        names.renew(conversation.peerId);
-        if (!mine && !isNew) presence.refresh(conversation.peerId);
+      const { peerId } = conversation;
+      const isNews = event.seq > conversation.sinceSeq && !(mine && event.kind === "message");
+      if (peerId && (isNew || (isNews && !presence.isShared(peerId))) && isIntroduction(conversation, event)) {
+        names.renew(peerId);
+        if (!isNew) presence.refresh(peerId);
       }
       if (event.kind === "updated" || event.kind === "role_changed" || event.kind === "left") sender.release(conversation.id);
       if (event.changed?.includes("closed") && conversation.peerId) presence.refresh(conversation.peerId);

@@ -51,6 +51,12 @@ export class Presence {
     return (await patiently(() => this.#connection.request("conversation:online", { conversation_id: id }))).user_ids;
   }
 
+  /** Whether the server has shown this user's presence, which it does only once they have accepted contact. */
+  isShared(/** @type {string} */ userId) {
+    const state = this.#states.get(userId);
+    return Boolean(state?.online || state?.last_seen_ms);
+  }
+
   apply(/** @type {PresenceState} */ state) {
     this.#states.set(state.user_id, state);
   }
