@@ -167,7 +167,7 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
       const fresh = await page.context().newPage();
       const commands = [];
       fresh.on("websocket", (socket) =>
-        socket.on("framesent", ({ payload }) => commands.push(JSON.parse(payload).type)),
+        socket.on("framesent", ({ payload }) => commands.push(...[JSON.parse(payload)].flat().map((it) => it.type))),
       );
       await fresh.goto(URL_OF_ROUTER);
       for (const it of [fresh, page]) {

@@ -46,7 +46,7 @@ async function start(t, parts = {}) {
     socket.on("error", () => {});
     if (server.blocks) return socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
     sockets.handleUpgrade(request, socket, head, (open) => {
-      open.on("message", (frame) => open.send(JSON.stringify(replyTo(JSON.parse(frame)))));
+      open.on("message", (frame) => open.send(JSON.stringify([JSON.parse(frame)].flat().map(replyTo))));
     });
   });
   await once(http.listen(0, "127.0.0.1"), "listening");

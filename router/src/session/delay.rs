@@ -78,6 +78,15 @@ impl Output {
         };
     }
 
+    /// Records a new envelope that may wait until then.
+    pub fn wait_until(&mut self, until: Instant) {
+        *self = match *self {
+            Self::Nothing => Self::Delayed { until, replies: 0 },
+            Self::Delayed { until: earlier, replies } => Self::Delayed { until: until.min(earlier), replies },
+            Self::Due => Self::Due,
+        };
+    }
+
     pub const fn delayed_until(self) -> Option<Instant> {
         if let Self::Delayed { until, .. } = self { Some(until) } else { None }
     }

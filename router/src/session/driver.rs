@@ -38,6 +38,8 @@ use crate::websocket::WebSocket;
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
+/// How long the replies to an app's first commands wait for each other, to share a frame.
+const OPENING_WAIT: Duration = Duration::from_millis(50);
 
 pub(super) struct Driver<S: Start> {
     socket: WebSocket,
@@ -48,6 +50,8 @@ pub(super) struct Driver<S: Start> {
     /// For the latency metric: the start times of events that are framed but not yet written.
     unwritten: Vec<NonZeroI64>,
     output: Output,
+    /// Stops at its maximum. The first frame is the welcome.
+    frames_written: u8,
     /// The unwritten rest of the current WebSocket message.
     fragments: Fragments,
     ping: bool,
@@ -72,6 +76,7 @@ impl<S: Start> Driver<S> {
             out_bytes: 0,
             unwritten: Vec::new(),
             output: Output::Nothing,
+            frames_written: 0,
             fragments: Fragments::default(),
             ping: false,
             unflushed: false,
@@ -147,6 +152,11 @@ impl<S: Start> Driver<S> {
         // This poll's read budget is used up, but the socket may have more frames.
         cx.waker().wake_by_ref();
         None
+    }
+
+    /// Whether nothing has followed the welcome yet, and further replies are on their way.
+    fn is_opening(&self) -> bool {
+        self.frames_written == 1 && self.runner.is_working()
     }
 
     fn queue(&mut self, envelope: Bytes) {
@@ -245,6 +255,7 @@ impl<S: Start> Driver<S> {
     }
 
     fn next_payload(&mut self) -> Bytes {
+        self.frames_written = self.frames_written.saturating_add(1);
         let payload = if self.out.len() == 1 {
             let only = self.out.pop_front().unwrap_or_default();
             self.unwritten.extend(only.since_ms);
@@ -343,6 +354,13 @@ impl<S: Start> Transport<S> for Driver<S> {
 
     fn write(&mut self, what: Write) {
         match what {
+            Write::Reply { envelope, .. }
+                if self.is_opening() && self.out_bytes + envelope.len() < DELAYED_BYTES_MAX =>
+            {
+                self.out_bytes += envelope.len();
+                self.out.push_back(envelope.into());
+                self.output.wait_until(Instant::now() + OPENING_WAIT);
+            }
             Write::Reply { envelope, .. } | Write::Push(envelope) => self.queue(envelope),
             Write::DelayableReply { envelope, .. } => {
                 self.out_bytes += envelope.len();

@@ -73,6 +73,10 @@ impl<S: Start> Runner<S> {
         self.push_queue.take(if self.core.is_active() { room } else { 0 }, pushes)
     }
 
+    pub fn is_working(&self) -> bool {
+        !self.work.is_empty()
+    }
+
     /// Completes the writes that need several calls or wait for another, after the connection has ended.
     pub async fn finish_writes(&mut self) {
         let finished = poll_fn(|cx| {

@@ -46,6 +46,7 @@ const PING_INTERVAL_MS = 25_000;
 const GOAWAY_MS = 5_000;
 const COMMANDS_WAITING_MAX = 1_000;
 const FRAME_BYTES_MAX = 65_536;
+const FRAME_ENVELOPES_MAX = 64;
 /** So many fresh tokens in a row may be refused: one may have been given from somebody's cache. */
 const TOKENS_REFUSED_MAX = 3;
 const SOCKET_CLOSING = 2;
@@ -68,6 +69,8 @@ export class Connection {
   #waiting = new Map();
   /** @type {Request[]} */
   #queue = [];
+  /** @type {string[] | null} the commands that follow a welcome at once, which share a frame */
+  #opening = null;
   #inFlightMax = 1;
   #frameBytesMax = FRAME_BYTES_MAX;
   #timers = new Timers();
@@ -214,7 +217,17 @@ export class Connection {
     this.#waiting.set(id, { ...request, timer: setTimeout(timedOut, REPLY_TIMEOUT_MS) });
   }
 
+  /** Sends the commands of the opening in one frame, if they fit. */
+  #endOpening() {
+    const commands = this.#opening ?? [];
+    this.#opening = null;
+    const together = `[${commands.join()}]`;
+    const fits = commands.length > 1 && commands.length <= FRAME_ENVELOPES_MAX && utf8Bytes(together) <= this.#frameBytesMax;
+    for (const frame of fits ? [together] : commands) this.#send(frame);
+  }
+
   #send(/** @type {string} */ frame) {
+    if (this.#opening) return void this.#opening.push(frame);
     // A browser would log an error. `onclose` follows, and fails the command.
     if ((this.#socket?.readyState ?? 0) >= SOCKET_CLOSING) return;
     try {
@@ -339,11 +352,17 @@ export class Connection {
     this.#frameBytesMax = welcome.limits.frame_bytes;
     this.#pingIntervalMs = welcome.ping_interval_ms;
     this.#state = "online";
-    const unwanted = this.#parts.welcome(welcome);
-    if (unwanted) return this.#stopFor(unwanted);
-    this.#armPing();
-    this.#armRenewal(welcome.token_expires_in_ms ?? 0);
-    this.#parts.state(this.#state);
+    this.#opening = [];
+    try {
+      const unwanted = this.#parts.welcome(welcome);
+      if (unwanted) return this.#stopFor(unwanted);
+      this.#armPing();
+      this.#armRenewal(welcome.token_expires_in_ms ?? 0);
+      this.#parts.state(this.#state);
+    } finally {
+      // Names and presence are asked for in microtasks, which are queued by now.
+      queueMicrotask(() => this.#endOpening());
+    }
   }
 
   /** Sends nothing to this server, and keeps reconnecting, so that the client goes on once the server is upgraded. */
@@ -487,7 +506,7 @@ export class Connection {
   /** Lets go of the socket. What was not answered may or may not have happened: its caller knows that by `lost`. */
   #drop() {
     const socket = this.#socket;
-    this.#socket = null;
+    this.#socket = this.#opening = null;
     this.#generation++;
     if (socket) {
       socket.onopen = socket.onmessage = socket.onclose = () => {};

@@ -38,10 +38,11 @@ class Recorded extends WebSocket {
   }
 
   send(frame) {
-    const command = JSON.parse(frame);
-    sent.push(command);
+    for (const command of [JSON.parse(frame)].flat()) {
+      sent.push(command);
+      if (command.id !== undefined) unanswered.add(command.id);
+    }
     lastAtMs = Date.now();
-    if (command.id !== undefined) unanswered.add(command.id);
     super.send(frame);
   }
 }

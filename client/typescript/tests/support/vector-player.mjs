@@ -115,9 +115,11 @@ export class Player {
   #connect(socket) {
     socket.close = () => this.#socket === socket && (this.#socket = null);
     socket.send = (frame) => {
-      const response = this.#socket === socket ? this.#server.respond(JSON.parse(frame)) : "silence";
-      if (response === "cut") this.#close(1006);
-      else if (response !== "silence") this.#receive(response);
+      for (const command of [JSON.parse(frame)].flat()) {
+        const response = this.#socket === socket ? this.#server.respond(command) : "silence";
+        if (response === "cut") this.#close(1006);
+        else if (response !== "silence") this.#receive(response);
+      }
     };
     this.#socket = this.#isReachable ? socket : null;
     setTimeout(() => (this.#socket === socket ? socket.onopen() : socket.onclose({})));
