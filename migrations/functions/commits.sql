@@ -49,9 +49,10 @@ BEGIN
     END IF;
     IF cardinality(e_slot) > 0 THEN
         INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
-                           target_seq, target_id, body)
-            SELECT * FROM unnest(e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind, e_sender, e_at, e_temp_id, e_hash,
-                                 e_target_seq, e_target, e_body)
+                           target_seq, target_id, body, reply_count, voter_count)
+            SELECT e.*, CASE WHEN e.kind = @message THEN 0 END, CASE WHEN e.kind = @message THEN 0 END
+            FROM unnest(e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind, e_sender, e_at, e_temp_id, e_hash,
+                        e_target_seq, e_target, e_body) AS e (slot, conversation, seq, id, message_no, kind)
             ON CONFLICT DO NOTHING;
         GET DIAGNOSTICS inserted = ROW_COUNT;
         IF inserted <> cardinality(e_slot) THEN

@@ -1,6 +1,6 @@
 -- === Reactions, replies and edits of a message ===
 -- See docs/adr/0069-counts-are-kept-at-the-write.md. Whoever changes reactions or adds replies also changes the message's counts, if it has
--- any, and holds the slot's content lock. A message gets counts with its first response. One that was stored without them is counted by its readers.
+-- any, and holds the slot's content lock. A message that an earlier release stored has none until its next response, and is counted by its readers.
 
 -- What an event is to its target, shadowed or not: 1 a reply, 2 an edit, 3 a deletion, 4 a reaction, 0 an edit or a reaction that was emptied.
 -- The log's index of targets has this value, so it must never change.

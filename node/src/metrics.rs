@@ -191,7 +191,7 @@ fn describe_stores() {
     describe_counter!(
         CACHE_REQUESTS_TOTAL,
         Unit::Count,
-        "Cache lookups, by {kind} (page, profile) and {outcome}: hit, shared (joined another reader's load), miss, \
+        "Cache lookups, by {kind} (always page) and {outcome}: hit, shared (joined another reader's load), miss, \
          stale (changed since it was cached), invalid (corrupt, or another owner's entry), skipped (Redis was bypassed or did \
          not respond)"
     );

@@ -223,7 +223,6 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         presence_redis: tuning.presence_in_redis.then(|| redis.clone()),
         notify: notify.clone(),
         webhooks: webhooks.clone(),
-        cache: cache.clone(),
         losses: losses.clone(),
         traces: traces.clone(),
         flush_requests,

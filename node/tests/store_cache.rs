@@ -7,8 +7,8 @@ use futures_util::future::join_all;
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
 use tertulia_node::store::{
-    AppendBatch, FoldBatch, LaneConnection, LaneId, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile,
-    Writer, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
+    AppendBatch, LaneConnection, LaneId, NewEvent, PreviewDetail, Stamp, Store, StoreError, Writer,
+    WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     cache::{self, At, Cache},
 };
 use tertulia_runtime::{config::CacheConfig, tasks::Supervisor};
@@ -17,8 +17,9 @@ use tertulia_shard_map::{
 };
 use tertulia_test_support::{Cluster, Member, eventually};
 use tertulia_wire::{
-    EventKind, EventRecord, ReactionChange, Role, Target,
-    cluster::{HistoryBatchRead, HistoryEvents, HistoryFrom, HistoryRange, HistoryRead, ProfileRecord, Reader},
+    EventKind, EventRecord, MessageBody, ReactionChange, Role, Target,
+    cluster::{HistoryBatchRead, HistoryEvents, HistoryFrom, HistoryRange, HistoryRead, Reader, UnreadSpan},
+    encode_message,
 };
 use tokio::time::Instant;
 
@@ -35,7 +36,6 @@ struct Owner {
     cluster: Cluster,
     store: Store,
     log: LaneConnection,
-    people: LaneConnection,
     cache: Cache,
     redis: MultiplexedConnection,
     // Owns the cache's background task.
@@ -59,9 +59,7 @@ impl Owner {
         let slots = SlotCount::try_from(slots).expect("a power of two");
         store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
         let mut log = LaneConnection::new(store.clone(), LaneId::append(0));
-        let mut people = LaneConnection::new(store.clone(), LaneId::FOLD);
         log.reopen().await.expect("the lane opens");
-        people.reopen().await.expect("the lane opens");
         assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);
 
         let client = redis::Client::open(format!("redis://{}/0", cluster.address(Member::Redis))).expect("a sound URL");
@@ -69,10 +67,10 @@ impl Owner {
         let no_timeout = AsyncConnectionConfig::new().set_response_timeout(None);
         let redis = client.get_multiplexed_async_connection_with_config(&no_timeout).await.expect("Redis listens");
         let supervisor = Supervisor::new();
-        let config = CacheConfig { enabled: true, pages: true, profiles: true, ..CacheConfig::default() };
+        let config = CacheConfig { enabled: true, pages: true, ..CacheConfig::default() };
         let cache = cache::start(config, client.into(), &supervisor);
         let (seq, is_message, members) = (0, Vec::new(), Vec::new());
-        Self { cluster, store, log, people, cache, redis, supervisor, seq, is_message, members }
+        Self { cluster, store, log, cache, redis, supervisor, seq, is_message, members }
     }
 
     fn at(&self) -> At<'_> {
@@ -84,6 +82,8 @@ impl Owner {
         self.seq += 1;
         self.is_message.push(kind == EventKind::Message);
         let id = |seq: u64| EventId::from_u128(1000 + u128::from(seq));
+        let mentions = vec![UserId::from_u128(u128::from(self.seq) % USERS + 1)];
+        let body = MessageBody { content: Some(format!("body {}", self.seq)), mentions, ..MessageBody::default() };
         let record = EventRecord {
             id: id(self.seq),
             conversation: GROUP,
@@ -93,7 +93,7 @@ impl Owner {
             sender: ANA,
             created_at_ms: self.seq as i64,
             temp_id: format!("t{}", self.seq),
-            body: if kind == EventKind::Delete { Bytes::new() } else { Bytes::from(format!("body {}", self.seq)) },
+            body: if kind == EventKind::Delete { Bytes::new() } else { encode_message(&body) },
             target: target.map(|seq| Target { id: id(seq), seq: Seq::new(seq) }),
             since: None,
         };
@@ -150,15 +150,6 @@ impl Owner {
         self.append(EventKind::Reaction, Some(message), |batch, _| batch.reactions.push(reaction)).await;
     }
 
-    /// Writes a profile the way an inbox writer does.
-    async fn set_profile(&mut self, record: ProfileRecord) {
-        let profile = StoredProfile { record, name_from: NameFrom::Own };
-        let batch = FoldBatch { slots: vec![(SLOT, EPOCH)], profiles: vec![(SLOT, profile)], ..FoldBatch::default() };
-        self.cache.profiles_changing(&batch);
-        self.people.fold(&batch).await.expect("the owner writes");
-        self.cache.profiles_changed(&batch);
-    }
-
     async fn change_something(&mut self, rng: &mut StdRng) {
         let user = UserId::from_u128(rng.random_range(1..=USERS));
         let messages: Vec<u64> = (1..=self.seq).filter(|seq| self.is_message[*seq as usize - 1]).collect();
@@ -173,10 +164,6 @@ impl Owner {
             (5, _) => {
                 let joined = self.members.iter().find(|(of, _)| *of == user).map(|(_, joined)| *joined);
                 self.set_member(user, joined).await;
-            }
-            (6 | 7, _) => {
-                let disabled = rng.random();
-                self.set_profile(profile(user, &format!("name {}", rng.random_range(0..5)), disabled)).await;
             }
             _ => self.append(EventKind::Message, None, |_, _| {}).await,
         }
@@ -252,17 +239,6 @@ impl Owner {
         }
     }
 
-    async fn profiles_agree(&self, users: &[UserId]) {
-        let sorted = |mut found: Vec<ProfileRecord>| {
-            found.sort_by_key(|record| record.user);
-            found
-        };
-        let expected = sorted(self.store.profiles(SLOT, EPOCH, users).await.expect("the store answers"));
-        for found in join_all((0..2).map(|_| self.cache.profiles(self.at(), users))).await {
-            assert_eq!(sorted(found.expect("the store answers")), expected);
-        }
-    }
-
     /// Repeats `read` until Redis has the key `name`.
     async fn warm_up(&self, name: &str, read: impl AsyncFn()) {
         eventually("the cache to be filled", async || {
@@ -277,17 +253,6 @@ impl Owner {
 impl Drop for Owner {
     fn drop(&mut self) {
         self.supervisor.shut_down();
-    }
-}
-
-fn profile(user: UserId, name: &str, disabled: bool) -> ProfileRecord {
-    ProfileRecord {
-        user,
-        name: Some(name.to_owned()),
-        avatar_url: None,
-        shares_presence: true,
-        disabled,
-        fields: Default::default(),
     }
 }
 
@@ -309,11 +274,6 @@ async fn the_cache_matches_the_store_under_random_writes_and_redis_corruption() 
         match rng.random_range(0..8) {
             0 | 1 => owner.change_something(&mut rng).await,
             2 => owner.corrupt_redis(&mut rng, &mut earlier).await,
-            3 => {
-                let users: Vec<UserId> =
-                    (0..rng.random_range(1..4)).map(|_| UserId::from_u128(rng.random_range(1..=USERS))).collect();
-                owner.profiles_agree(&users).await;
-            }
             _ => {
                 let user = UserId::from_u128(rng.random_range(1..=USERS));
                 let reader = match rng.random_range(0..6) {
@@ -336,34 +296,42 @@ async fn the_cache_matches_the_store_under_random_writes_and_redis_corruption() 
 }
 
 #[tokio::test]
-async fn cached_reads_are_rejected_for_a_deposed_owner() {
-    let mut owner = Owner::start(16).await;
-    owner.set_member(ANA, None).await;
-    owner.set_profile(profile(ANA, "Ana", false)).await;
-    let read = latest(Reader::Member(ANA));
-    let name = format!("tertulia:page:{GROUP}:latest:50");
-    owner.warm_up(&name, async || owner.outcomes_agree(&read).await).await;
-    owner.warm_up(&format!("tertulia:profile:{ANA}"), async || owner.profiles_agree(&[ANA]).await).await;
-    let taken = store(&owner.cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
-    assert_eq!(taken.len(), 1);
-    assert_matches!(owner.cache.history(owner.at(), &read).await, Err(StoreError::NotOwner));
-    assert_matches!(owner.cache.profiles(owner.at(), &[ANA]).await, Err(StoreError::NotOwner));
+async fn a_continued_count_of_unread_messages_equals_a_fresh_one() {
+    let seed = rand::random();
+    println!("seed {seed}");
+    let (mut rng, mut owner) = (StdRng::seed_from_u64(seed), Owner::start(16).await);
+    let (bea, mut read_seq) = (UserId::from_u128(2), Seq::ZERO);
+    owner.set_member(bea, None).await;
+    for _ in 0..STEPS / 4 {
+        for _ in 0..rng.random_range(0..4) {
+            owner.change_something(&mut rng).await;
+            owner.append(EventKind::Message, None, |_, _| {}).await;
+        }
+        if rng.random_ratio(1, 20) {
+            read_seq = Seq::new(rng.random_range(read_seq.get()..=owner.seq));
+        }
+        let last_seq = rng.random::<bool>().then_some(Seq::new(owner.seq));
+        let spans = [((SLOT, EPOCH), UnreadSpan { conversation: GROUP, read_seq, last_seq, unread: owner.seq })];
+        let detail = if rng.random() { PreviewDetail::Full } else { PreviewDetail::Count };
+        let mut both = Vec::new();
+        for store in [owner.store.clone(), store(&owner.cluster, 1)] {
+            let preview = store.previews(bea, &spans, detail).await.expect("the store answers").remove(0);
+            both.push((preview.unread_visible, (detail == PreviewDetail::Full).then_some(preview)));
+        }
+        assert_eq!(both[0], both[1]);
+    }
 }
 
 #[tokio::test]
-async fn a_stale_cached_profile_does_not_re_enable_a_disabled_user() {
+async fn cached_reads_are_rejected_for_a_deposed_owner() {
     let mut owner = Owner::start(16).await;
-    owner.set_profile(profile(ANA, "Ana", false)).await;
-    let name = format!("tertulia:profile:{ANA}");
-    owner.warm_up(&name, async || owner.profiles_agree(&[ANA]).await).await;
-    let enabled: Vec<u8> = owner.redis.get(&name).await.expect("Redis answers");
-    owner.set_profile(profile(ANA, "Ana", true)).await;
-    for _ in 0..5 {
-        // Simulate a slow node's late write of the old profile.
-        let _: () = owner.redis.set(&name, &enabled).await.expect("Redis writes");
-        let found = owner.cache.profiles(owner.at(), &[ANA]).await.expect("the store answers");
-        assert_eq!(found, [profile(ANA, "Ana", true)]);
-    }
+    owner.set_member(ANA, None).await;
+    let read = latest(Reader::Member(ANA));
+    let name = format!("tertulia:page:{GROUP}:latest:50");
+    owner.warm_up(&name, async || owner.outcomes_agree(&read).await).await;
+    let taken = store(&owner.cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
+    assert_eq!(taken.len(), 1);
+    assert_matches!(owner.cache.history(owner.at(), &read).await, Err(StoreError::NotOwner));
 }
 
 /// Not a test: says what a read costs, in time and in Postgres's own CPU time, with and without the cache. `cargo nextest run
@@ -387,10 +355,6 @@ async fn benchmark_reads_from_the_store_and_the_cache() {
     for _ in 0..50 {
         owner.append(EventKind::Message, None, |_, _| {}).await;
     }
-    let users: Vec<UserId> = (1..=20).map(UserId::from_u128).collect();
-    for user in &users {
-        owner.set_profile(profile(*user, "Ana María de la Cruz", false)).await;
-    }
     let postgres = owner.cluster.pid(Member::Postgres);
     for (limit, before) in [(50, None), (50, Some(180)), (200, Some(204))] {
         let range = before.map_or(HistoryRange::Latest, |seq| HistoryRange::Before(Seq::new(seq)));
@@ -400,13 +364,6 @@ async fn benchmark_reads_from_the_store_and_the_cache() {
         measure(&format!("{what}, store"), postgres, store).await;
         let cache = async || drop(owner.cache.history(owner.at(), &read).await.expect("the store answers"));
         measure(&format!("{what}, cache"), postgres, cache).await;
-    }
-    for count in [1, 20] {
-        let users = &users[..count];
-        let store = async || drop(owner.store.profiles(SLOT, EPOCH, users).await.expect("the store answers"));
-        measure(&format!("{count} profiles, store"), postgres, store).await;
-        let cache = async || drop(owner.cache.profiles(owner.at(), users).await.expect("the store answers"));
-        measure(&format!("{count} profiles, cache"), postgres, cache).await;
     }
     let mut redis = owner.redis.clone();
     let get = async || {

@@ -324,6 +324,10 @@ async fn reads_that_wait_for_a_connection_share_a_statement_and_keep_their_own_r
         assert!(read.now_or_never().is_none());
     }
     drop(cancelled);
+    while store.pools()[0].waiting == 0 {
+        tokio::task::yield_now().await;
+        assert!(reads.iter_mut().all(|read| read.now_or_never().is_none()));
+    }
     assert_eq!(store.pools()[0].waiting, 1);
     sql.batch_execute("COMMIT").await.expect("the lock ends");
 

@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::metrics as names;
 
-/// The pause after finding the queue empty while jobs are running. An idle worker blocks in Redis instead.
+/// The pause after emptying the queue, while jobs are running. An idle worker blocks in Redis instead.
 const IDLE_PAUSE: Duration = Duration::from_millis(50);
 /// The pause after Redis failed to answer.
 const REDIS_RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -137,7 +137,7 @@ where
                 if !health.0.swap(true, Ordering::Relaxed) {
                     tracing::info!(%queue, "connected to the queue");
                 }
-                pause = if taken.is_empty() { IDLE_PAUSE } else { Duration::ZERO };
+                pause = if taken.len() < room { IDLE_PAUSE } else { Duration::ZERO };
                 for taken in taken {
                     let attempt = Attempt { source: source.clone(), job: Arc::new(taken) };
                     let (work, cut) = (job.clone(), cut.clone());

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use tertulia_runtime::{clock, reload::Live};
-use tertulia_shard_map::{Change, Epoch, Rev, Slot};
+use tertulia_shard_map::{Change, Epoch, EventId, Rev, Slot};
 use tertulia_wire::cluster::Check;
 use tokio::{
     sync::mpsc,
@@ -22,6 +22,9 @@ const WAITING: usize = 8;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 const REPORTED_FOR: Duration = Duration::from_secs(3_600);
+/// How far a store is assumed to go back at most. Only `tertuliactl verify` finds inbox rows that are ahead by more.
+const DEEPEST_LOSS: Duration = Duration::from_hours(35 * 24);
+const CLOCK_SKEW: Duration = Duration::from_secs(10);
 
 /// Reports lost commits. Cheap to clone.
 #[derive(Clone)]
@@ -57,6 +60,12 @@ impl Losses {
 /// The new base of clients' revs. No mailbox changes a million times a second, so all earlier revs are below it.
 pub fn new_revs() -> Rev {
     Rev::new(clock::unix_ms().unsigned_abs() * 1_000)
+}
+
+/// Whether the last loss, whose revs begin at `revs_from`, can have taken this event.
+pub fn may_have_taken(revs_from: Rev, event: EventId) -> bool {
+    let (lost_at_ms, event_ms) = (u128::from(revs_from.get() / 1_000), event.to_u128() >> 80);
+    (lost_at_ms.saturating_sub(DEEPEST_LOSS.as_millis())..lost_at_ms + CLOCK_SKEW.as_millis()).contains(&event_ms)
 }
 
 /// Records losses in the map until `stop`.

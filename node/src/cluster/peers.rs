@@ -95,6 +95,16 @@ impl Peers {
         self.history(HistoryRead { conversation, reader: Reader::App, range, limit: 1 }).await?.pop()
     }
 
+    /// The end of a conversation's log, and its newest event unless that has expired. `None` if its owner does not answer.
+    pub async fn log_end(&self, conversation: ConversationId) -> Option<(Seq, Option<EventRecord>)> {
+        let read = HistoryRead { conversation, reader: Reader::App, range: HistoryRange::Latest, limit: 1 };
+        match self.data(self.owner(conversation)?)?.ask(read, CallOptions::within(HISTORY_DEADLINE)).await {
+            Ok(mut page) => Some((page.last_seq, page.events.pop())),
+            Err(CallError::Refused(Refusal::NotFound)) => Some((Seq::ZERO, None)),
+            Err(_) => None,
+        }
+    }
+
     /// The newest events that the reader may see, at most `limit`. `None` if the owner does not answer.
     pub async fn latest_events(
         &self,

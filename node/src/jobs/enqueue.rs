@@ -1,5 +1,7 @@
 //! Offers due jobs to a queue, one request at a time. A Redis that is down or slow blocks only this task.
 
+use std::time::Duration;
+
 use tertulia_connect::RedisClient;
 use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
@@ -13,6 +15,8 @@ pub const AT_ONCE: usize = OFFER_MAX;
 pub struct Offered<T> {
     pub name: &'static str,
     pub queue: QueueName,
+    /// The shortest time between two offers that are not full. Jobs that are offered together share their reads.
+    pub interval_ms: i64,
     pub job: fn(&T) -> Job,
     pub offered_total: &'static str,
     pub failures_total: &'static str,
@@ -42,6 +46,7 @@ pub struct Enqueuer<T> {
     is_offering: bool,
     /// The earliest time for the next offer.
     from_ms: i64,
+    interval_ms: i64,
 }
 
 impl<T: Send + Sync + 'static> Enqueuer<T> {
@@ -84,17 +89,25 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                 }
             }
         });
-        (Self { due: sender, is_offering: false, from_ms: 0 }, outcomes_rx)
+        (Self { due: sender, is_offering: false, from_ms: 0, interval_ms: what.interval_ms }, outcomes_rx)
     }
 
-    /// Offers the jobs that `due` returns, unless an offer is in flight or one has just failed.
+    /// Offers the jobs that `due` returns, unless an offer is in flight, or it is too early for the next.
     pub fn offer(&mut self, now_ms: i64, due: impl FnOnce() -> Vec<T>) {
         if self.is_offering || now_ms < self.from_ms {
             return;
         }
         let due = due();
+        if (1..AT_ONCE).contains(&due.len()) {
+            self.from_ms = now_ms + self.interval_ms;
+        }
         // The channel has room, because no offer is in flight.
         self.is_offering = !due.is_empty() && self.due.try_send(due).is_ok();
+    }
+
+    /// How long the next offer has to wait, if it has to.
+    pub fn wait(&self, now_ms: i64) -> Option<Duration> {
+        u64::try_from(self.from_ms - now_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis)
     }
 
     /// Handles the outcome of the offer in flight.

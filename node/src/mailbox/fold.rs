@@ -204,20 +204,52 @@ fn has_gone_back(row: &InboxRow, event: &EventFacts) -> bool {
     event.seq <= row.last_seq && event.id > row.last_event_id
 }
 
-/// Rewinds the row to just before `event`, as far as that state can be reconstructed.
+/// Rewinds the row to just before `event`.
 fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     let (end, messages) = (Seq::new(event.seq.get().saturating_sub(1)), event.message_no.get());
-    let message_no = MessageNo::new(messages.saturating_sub(u64::from(event.counts_as_message)));
+    rewound(row, end, MessageNo::new(messages.saturating_sub(u64::from(event.counts_as_message))))
+}
+
+/// The row once it is known that its log ends earlier, with `newest` or without any event. If nothing is left that the user has
+/// seen, the row [is empty](is_empty).
+pub fn after_loss(row: &InboxRow, newest: Option<&EventRecord>) -> InboxRow {
+    match newest.filter(|event| event.seq >= row.joined_seq) {
+        Some(event) => InboxRow {
+            last_event_id: event.id,
+            last_at_ms: event.created_at_ms.min(row.last_at_ms),
+            ..rewound(row, event.seq, event.message_no)
+        },
+        None => InboxRow {
+            // A direct conversation begins again with any message, and a group only when the user joins it.
+            left_seq: (!row.conversation.is_direct()).then_some(Seq::ZERO),
+            size: GroupSize::Small,
+            last_at_ms: 0,
+            ..rewound(row, Seq::ZERO, MessageNo::ZERO)
+        },
+    }
+}
+
+/// Whether a store has lost all events of the row. Lists leave it out.
+pub fn is_empty(row: &InboxRow) -> bool {
+    row.last_seq == Seq::ZERO
+}
+
+/// The row at an earlier end of its log, as far as that state can be reconstructed.
+fn rewound(row: &InboxRow, end: Seq, message_no: MessageNo) -> InboxRow {
     let mut fields = row.fields.clone();
     fields.change(|it| {
         it.deleted_seq = it.deleted_seq.filter(|deleted| *deleted <= end);
-        if let Some(kept) = it.kept.as_mut().filter(|kept| kept.cleared_seq > end) {
-            (kept.cleared_seq, kept.version) = (end, kept.version + 1);
+        it.sent_on_behalf.retain(|sent| *sent <= end);
+        // The message that accepted the conversation may be lost. While this is unknown, the log is asked.
+        (it.accepts, it.accepted) = (None, None);
+        if let Some(kept) = it.kept.as_mut().filter(|kept| kept.cleared_seq.max(kept.hidden_seq) > end) {
+            (kept.cleared_seq, kept.hidden_seq) = (kept.cleared_seq.min(end), kept.hidden_seq.min(end));
+            kept.version += 1;
         }
     });
     InboxRow {
         fields,
-        joined_seq: row.joined_seq.min(event.seq),
+        joined_seq: row.joined_seq.min(end.next()),
         left_seq: row.left_seq.filter(|left| *left <= end),
         last_seq: end,
         last_message_no: message_no,

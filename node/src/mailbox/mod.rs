@@ -61,11 +61,11 @@ use crate::{
         webhooks::WebhooksHandle,
     },
     metrics as names,
-    store::{LaneConnection, LaneId, PerStore, ServedUser, Stores, cache::Cache},
+    store::{LaneConnection, LaneId, PerStore, ServedUser, Stores},
 };
 
 pub use inbox_writer::{
-    FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, PageOrder, SignOutJob, SignOutTarget,
+    FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, PageOrder, Rewind, SignOutJob, SignOutTarget,
 };
 
 /// The most queued deliveries and attachments. When full, deliveries must be resent and sessions get `Overloaded`.
@@ -86,7 +86,6 @@ pub struct MailboxParts {
     pub presence_watches_max: usize,
     pub notify: NotifyHandle,
     pub webhooks: WebhooksHandle,
-    pub cache: Cache,
     pub losses: Losses,
     pub traces: Traces,
     pub flush_requests: mpsc::Receiver<FlushRequest>,
@@ -107,7 +106,7 @@ pub struct MailboxHandle {
 
 /// Starts the tasks.
 pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
-    let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, .. } = parts;
+    let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, losses, .. } = parts;
     let presence_map = map.clone();
     let MailboxParts { traces, flush_requests, settings, .. } = parts;
     let token = supervisor.token();
@@ -116,9 +115,9 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let shared = (peers.clone(), presence.clone(), notify.clone(), updates.clone());
     let inbox_writers = stores.each(move |store, tasks| {
         let ((handle, inputs), (peers, presence, notify, updates)) = (InboxWriterHandle::new(), shared.clone());
-        let (map, webhooks, cache, losses) = (map.clone(), webhooks.clone(), cache.clone(), losses.clone());
+        let (map, webhooks, losses) = (map.clone(), webhooks.clone(), losses.clone());
         let lane = LaneConnection::new(store.clone(), LaneId::FOLD);
-        let parts = InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, updates };
+        let parts = InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, losses, updates };
         let task = inbox_writer::run(parts, inputs, tasks.token());
         tasks.spawn(TaskSpec::fatal(format!("inbox writer of store {}", store.id())), task);
         handle
@@ -336,16 +335,21 @@ impl MailboxHandle {
     }
 
     /// Answered once committed, with the reply for the client or a refusal.
-    pub async fn sign_out(
-        &self,
-        (slot, epoch, store): (Slot, Epoch, StoreId),
-        user: UserId,
-        job: SignOutJob,
-    ) -> CallReply {
+    pub async fn sign_out(&self, at: (Slot, Epoch, StoreId), user: UserId, job: SignOutJob) -> CallReply {
+        self.commit(at, user, PersonWork::SignOut(Box::new(job))).await
+    }
+
+    pub async fn rewind(&self, at: (Slot, Epoch, StoreId), user: UserId, rows: Vec<Rewind>) -> Result<(), Refusal> {
+        match self.commit(at, user, PersonWork::Rewind(rows)).await {
+            CallReply::Refused(refusal) => Err(refusal),
+            _ => Ok(()),
+        }
+    }
+
+    async fn commit(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, what: PersonWork) -> CallReply {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return CallReply::Refused(Refusal::Internal) };
         let (reply, answer) = oneshot::channel();
-        let (what, reply) = (PersonWork::SignOut(Box::new(job)), PersonReply::Local(reply));
-        inbox_writer.person(PersonJob { slot, epoch, user, what, reply });
+        inbox_writer.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Local(reply) });
         answer.await.unwrap_or(CallReply::Refused(Refusal::NotServing))
     }
 

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 
 use super::{
     NodeService, Shared, conversations, genesis, keys, mailboxes, notifications, processes, relayed, schedule,
-    strangers, unread, users,
+    strangers, unread,
 };
 use crate::{
     cluster::{controller::Heartbeat, slots::Serving},
@@ -169,7 +169,8 @@ impl NodeService {
             }
             Call::Profiles { slot, users } => {
                 let served = self.of_users(slot, &users, PROFILES_MAX);
-                self.read_users(served, (trace, reply), CallReply::Profiles, users::profiles);
+                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.profiles_of(&users).await };
+                self.read_users(served, (trace, reply), CallReply::Profiles, read);
             }
             Call::SetProfile(change) => {
                 let served = checked(self.of_user(change.user), mailboxes::check_profile(&change));

@@ -20,7 +20,9 @@ use crate::{
     store::{PreviewDetail, ServedSpan, ServedUser, UnreadRow, page_bytes},
 };
 
-const SLOTS_AT_ONCE: usize = 4;
+/// The previews of one statement, and the statements that one call runs at once.
+const PREVIEWS_TOGETHER: usize = 32;
+const READS_AT_ONCE: usize = 2;
 /// A call for previews starts no further read after this time, so that its partial result arrives before the
 /// router's timeout.
 const BEGIN_WITHIN: Duration = Duration::from_millis(1500);
@@ -123,18 +125,23 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     }
 }
 
-/// Counts the spans that this node serves, and reads the log only where it must. A store or slot that fails is left out.
-async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<PreviewRecord> {
-    let Some(map) = shared.map.borrow().clone() else { return Vec::new() };
+/// Those of the spans that this node serves.
+fn by_store(shared: &Shared, spans: Vec<UnreadSpan>) -> BTreeMap<StoreId, Vec<ServedSpan>> {
     let mut by_store: BTreeMap<StoreId, Vec<ServedSpan>> = BTreeMap::new();
+    let Some(map) = shared.map.borrow().clone() else { return by_store };
     for span in spans {
         let slot = slot_of_span(&map, &span);
         if let Some(serving) = shared.table.get(slot) {
             by_store.entry(serving.store).or_default().push(((slot, serving.epoch), span));
         }
     }
+    by_store
+}
+
+/// Counts the spans that this node serves, and reads the log only where it must. A store or slot that fails is left out.
+async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<PreviewRecord> {
     let mut reads = Vec::new();
-    for (store, spans) in by_store {
+    for (store, spans) in by_store(shared, spans) {
         reads.push(async move {
             let counts = shared.stores.get(&store)?.known_counts(user, &spans).await;
             Some(counts.map_err(|error| shared.refusal(&error)).ok()?.into_iter().zip(spans))
@@ -151,22 +158,19 @@ async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<Pr
     found
 }
 
-/// Reads the previews of each slot that this node serves, and returns as many as fit in a page. A slot that fails is
-/// left out.
+/// Reads the previews of the spans that this node serves, and returns as many as fit in a page. A store or slot that fails
+/// is left out.
 async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> Vec<PreviewRecord> {
-    let mut by_slot: BTreeMap<Slot, Vec<UnreadSpan>> = BTreeMap::new();
-    if let Some(map) = shared.map.borrow().as_ref() {
-        spans.into_iter().for_each(|span| by_slot.entry(slot_of_span(map, &span)).or_default().push(span));
+    let (by_store, until, mut reads) = (by_store(shared, spans), Instant::now() + BEGIN_WITHIN, Vec::new());
+    for (store, spans) in &by_store {
+        for spans in spans.chunks(PREVIEWS_TOGETHER) {
+            reads.push(async move {
+                let store = shared.stores.get(store).filter(|_| Instant::now() < until)?;
+                store.previews(user, spans, detail).await.map_err(|error| shared.refusal(&error)).ok()
+            });
+        }
     }
-    let (until, mut reads) = (Instant::now() + BEGIN_WITHIN, Vec::new());
-    for (slot, spans) in by_slot {
-        reads.push(async move {
-            let serving = shared.table.get(slot).filter(|_| Instant::now() < until)?;
-            let found = shared.store(serving).ok()?.previews((slot, serving.epoch), user, &spans, detail).await;
-            found.map_err(|error| shared.refusal(&error)).ok()
-        });
-    }
-    let mut reads = stream::iter(reads).buffer_unordered(SLOTS_AT_ONCE);
+    let mut reads = stream::iter(reads).buffer_unordered(READS_AT_ONCE * by_store.len().max(1));
     let (mut all, mut room) = (Vec::<PreviewRecord>::new(), HISTORY_PAGE_BYTES);
     while let Some(found) = reads.next().await {
         for preview in found.into_iter().flatten() {

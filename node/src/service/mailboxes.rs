@@ -12,17 +12,19 @@ use tertulia_wire::{
 };
 use tokio::time::timeout;
 
-use super::Shared;
+use super::{Shared, lost_events::rows_ahead};
 use crate::{
     cluster::slots::Serving,
-    mailbox::{FlushScope, Flushed, PageOrder},
-    store::{InboxPage, UnreadRow},
+    mailbox::{FlushScope, Flushed, PageOrder, fold::is_empty},
+    store::{InboxPage, StoredInboxRow, UnreadRow},
 };
 
 /// How long a read waits for pending inbox rows to be written.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a read waits for the owners of large groups.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often one read rewinds rows. Those leave the page, and the next ones may be ahead too. The caller's retry goes on.
+const REWINDS_MAX: usize = 8;
 
 pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
     // Reject invalid text now, because in the store it would fail the whole batch.
@@ -66,7 +68,7 @@ pub(super) async fn sync(
         Some(last) if page.has_more => last.rev,
         _ => page.rev,
     };
-    let mut rows: Vec<InboxRow> = page.rows.into_iter().map(|stored| stored.row).collect();
+    let mut rows = listed(page.rows);
     // Large groups come with the last page. Earlier pages use their stored unread counts, without asking their owners.
     let large = if page.has_more { page.large } else { derive(&shared, page.large).await? };
     let unread_total = page.unread + unread(&large);
@@ -89,13 +91,33 @@ pub(super) async fn inbox(
     let above = take_those_above(&mut large, read.before);
     let large = derive(&shared, large).await?;
     let unread_total = of_others + unread(&above) + unread(&large);
-    let rows = rows.into_iter().map(|stored| stored.row).collect();
-    let (rows, has_more) = merge(rows, has_more, large, read.before, limit as usize);
+    // Empty rows come last.
+    let has_more = has_more && rows.last().is_none_or(|last| !is_empty(&last.row));
+    let (rows, has_more) = merge(listed(rows), has_more, large, read.before, limit as usize);
     Ok(InboxRows { rows, has_more, unread_total })
 }
 
-/// Reads a page by the mailbox's index, or else by reading all of its rows.
+/// A page without rows that are ahead of their logs.
 async fn page(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    user: UserId,
+    order: PageOrder,
+    limit: u32,
+) -> Result<InboxPage, Refusal> {
+    for _ in 0..REWINDS_MAX {
+        let page = stored_page(shared, (slot, serving), user, order, limit).await?;
+        let ahead = rows_ahead(shared, page.rows.iter().map(|it| &it.row).chain(&page.large).collect()).await?;
+        if ahead.is_empty() {
+            return Ok(page);
+        }
+        shared.mailboxes.rewind((slot, serving.epoch, serving.store), user, ahead).await?;
+    }
+    Err(Refusal::NotServing)
+}
+
+/// Reads a page by the mailbox's index, or else by reading all of its rows.
+async fn stored_page(
     shared: &Shared,
     (slot, serving): (Slot, Serving),
     user: UserId,
@@ -130,7 +152,7 @@ pub(super) async fn rows(
     let (small, large): (Vec<_>, Vec<_>) =
         stored.map_err(|error| shared.refusal(&error))?.into_values().partition(|it| it.summary().is_some());
     let mut rows = derive(shared, large.into_iter().map(|stored| stored.row).collect()).await?;
-    rows.extend(small.into_iter().map(|stored| stored.row));
+    rows.extend(listed(small));
     rows.sort_by_key(|row| conversations.iter().position(|it| *it == row.conversation));
     Ok(rows)
 }
@@ -154,6 +176,10 @@ pub(super) async fn unread_total(shared: &Shared, rows: &[UnreadRow]) -> Result<
         row.span.unread.max(newest.saturating_sub(row.read_message_no.get()))
     };
     Ok(rows.iter().map(unread).sum())
+}
+
+fn listed(rows: Vec<StoredInboxRow>) -> Vec<InboxRow> {
+    rows.into_iter().map(|stored| stored.row).filter(|row| !is_empty(row)).collect()
 }
 
 fn unread(rows: &[InboxRow]) -> u64 {

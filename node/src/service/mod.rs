@@ -13,6 +13,7 @@ mod import;
 mod inspection;
 mod keys;
 mod lists;
+mod lost_events;
 mod mailboxes;
 mod notifications;
 mod own;

@@ -7,13 +7,13 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{CallReply, ProfileRecord, Refusal},
+    cluster::{CallReply, Refusal},
 };
 
 use super::{NodeService, Shared};
 use crate::{
     cluster::slots::Serving,
-    store::{ServedUser, Store, StoreError, cache::At},
+    store::{ServedUser, Store, StoreError},
 };
 
 /// The users of a call, each once, and how its first slot is served.
@@ -53,20 +53,5 @@ impl NodeService {
             }),
             Err(refusal) => reply.refuse(refusal),
         }
-    }
-}
-
-/// Users of several slots bypass the cache: the statement that would check their slots' fences reads their profiles too.
-pub(super) async fn profiles(
-    shared: Arc<Shared>,
-    store: Arc<Store>,
-    users: Vec<ServedUser>,
-) -> Result<Vec<ProfileRecord>, StoreError> {
-    match users.first() {
-        Some(&ServedUser { slot, epoch, .. }) if users.iter().all(|it| it.slot == slot) => {
-            let users: Vec<UserId> = users.iter().map(|it| it.user).collect();
-            shared.cache.profiles(At { store: &store, slot, epoch }, &users).await
-        }
-        _ => store.profiles_of(&users).await,
     }
 }

@@ -12,6 +12,7 @@ pub mod entry;
 mod error;
 mod features;
 mod feed;
+mod frequent;
 mod health;
 mod lane;
 mod log;
@@ -37,39 +38,35 @@ use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
 pub use connections::failures::WriteFailure;
-pub use connections::look_up::across_slots;
 pub use connections::meter::{PoolUse, StoreMeter};
-pub use connections::of_users::{HOT_USER_STATEMENTS, ServedUser};
+pub use connections::of_users::ServedUser;
 pub use connections::open::{PerStore, Stores};
-pub use connections::planned::{PLANNING, of_slot};
+pub use connections::planned::PLANNING;
 use connections::standby::Standbys;
 use connections::turns::{Turn, Turns};
 pub use conversation::conversations::{
-    ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
-    StoredMember, StoredPosition,
+    ConversationKey, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
 };
 pub use conversation::departures::Departure;
 pub use conversation::details::{MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
-pub use conversation::duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
+pub use conversation::duplicates::{DuplicateKey, StoredEvent};
 pub use conversation::followers::{StoredFollower, StoredFollowers};
-pub use conversation::history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, ReaderView, page_bytes};
+pub use conversation::history::{FoundHistory, OwnReaction, ReaderView, page_bytes};
 pub use conversation::imported::{FoundEvent, SoughtEvent, SoughtReaction};
-pub use conversation::lists::HOT_LIST_STATEMENTS;
 pub use conversation::previews::{PreviewDetail, ServedSpan};
 pub use conversation::responses::StoredReactions;
 pub use conversation::sequel::{Sequel, SequelKey};
 pub use conversation::teams;
-pub use conversation::threads::HOT_THREAD_STATEMENTS;
 pub use conversation::unwritten_marks::{MarksAhead, UnwrittenMarks};
 pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
 pub use error::StoreError;
 pub use features::directory::{Directory, DirectoryIds};
-pub use features::keys::HOT_KEY_STATEMENTS;
 pub use features::personal::EventFilter;
 pub use features::reports::{Case, OpenReports, RemovalCursor};
 pub use features::retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use features::search::{IndexedText, Located, MessageQuery, Searchable};
 pub use feed::FeedEnds;
+pub use frequent::frequent_statements;
 pub use health::health_check::HealthCheck;
 pub use health::slow_faults::{BackupAge, REPAIR_ARCHIVE};
 pub use lane::{
@@ -87,12 +84,9 @@ pub use ownership::lease::{LeaseRequest, LeaseSession, StoredLease};
 pub use ownership::unset_keys::UnsetKeys;
 pub use user::blocks::{BlockKey, ServedPair, Sharing, StoredBlock, WatchPair};
 pub use user::direct::Candidate;
-pub use user::inbox::{
-    HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, PagePlan, RowSummary, StoredInboxRow,
-};
+pub use user::inbox::{InboxKey, InboxPage, MailboxHead, PagePlan, RowSummary, StoredInboxRow};
 pub use user::notices::{
-    DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Unnotified, UnnotifiedEvent,
-    WrittenNotice,
+    DeviceState, NoticeFacts, StoredDevice, StoredNotice, Unnotified, UnnotifiedEvent, WrittenNotice,
 };
 pub use user::profiles::{NameFrom, StoredProfile};
 pub use user::push_attempts::{StoredAttempts, StoredShown};

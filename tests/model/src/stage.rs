@@ -88,7 +88,6 @@ impl Stage {
             .set("attachments.content_types", "application/json")
             .set("conversations.users_open_direct", strangers != Strangers::Everybody)
             .set("conversations.users_create_groups", true)
-            .set("cache.profiles", true)
             .set("retention.group.messages", GROUPS_KEEP_MESSAGES)
             .set("retention.large_group.messages", GROUPS_KEEP_MESSAGES)
             // The rest shortens waits.

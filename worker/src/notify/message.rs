@@ -47,24 +47,25 @@ impl Notifier {
 
         // Each of these is fetched only if a device needs it.
         let has_templates = options.iter().any(|it| self.texts.apply_to(it));
-        let heading = if has_templates { self.heading(job).await? } else { ConversationHeading::default() };
+        let heading =
+            async { if has_templates { self.heading(job).await } else { Ok(ConversationHeading::default()) } };
         let has_android = devices.iter().any(|it| it.platform == Platform::Android);
         let is_counted = has_android || options.iter().any(has_clients_badge);
-        let badge = if is_counted { self.badge(user, trace).await? } else { Badge::default() };
+        let badge = async { if is_counted { self.badge(user, trace).await } else { Ok(Badge::default()) } };
+        // Check again that the message is not deleted: the mailbox withdraws a notification only for deletions after
+        // its answer above.
+        let is_withdrawable = devices.iter().any(NotificationDevice::takes_withdrawals);
+        let recheck = async { if is_withdrawable { self.message(job).await.map(drop) } else { Ok(()) } };
+        let of_sender = async { Ok(profile(&self.routes, trace, sender).await?) };
+        let (heading, badge, (), of_sender) = tokio::try_join!(heading, badge, recheck, of_sender)?;
         let is_carried = previews && options.iter().any(|it| it.events);
         let carried = if is_carried { self.carried(&message, trace).await } else { None };
 
-        let (name, avatar) =
-            profile(&self.routes, trace, sender).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
+        let (name, avatar) = of_sender.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
         let mut pictures = heading.subject.get().map(|it| it.picture_url.clone()).into_iter().chain(avatar);
         let image = pictures.find(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
-        // Check again that the message is not deleted: the mailbox withdraws a notification only for deletions after
-        // its answer above.
-        if devices.iter().any(NotificationDevice::takes_withdrawals) {
-            self.message(job).await?;
-        }
         for (device, options) in devices.into_iter().zip(options) {
             let Wording { title, body } = self.texts.of_message(&options, content);
             let notification = push::Notification {

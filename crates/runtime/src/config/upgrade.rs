@@ -45,6 +45,7 @@ const REMOVED_KEYS: &[RemovedKey] = &[
         remaining: "true",
         step: "leave `conversations.encryption` at \"never\" if users must not encrypt",
     },
+    RemovedKey { section: "cache", key: "profiles", remaining: "false", step: "expect faster reads of profiles" },
     RemovedKey {
         section: "push",
         key: "picture_hosts",

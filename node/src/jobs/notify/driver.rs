@@ -141,7 +141,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
             Some(outcome) = outcomes.recv() => driver.outcome(outcome),
             Some(loaded) = driver.loads.join_next() => driver.loaded(loaded?),
             _ = facts.recv_many(&mut batches, BATCHES_AT_ONCE) => driver.learn(batches.drain(..)),
-            () = sleep(TICK) => {}
+            () = sleep(driver.enqueuer.wait(clock::unix_ms()).map_or(TICK, |wait| wait.min(TICK))) => {}
         }
         driver.proceed();
     }

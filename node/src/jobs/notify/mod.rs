@@ -54,6 +54,7 @@ const QUEUED_BATCHES: usize = 1024;
 const OFFERED: Offered<Offer> = Offered {
     name: "notifications",
     queue: QueueName::Push,
+    interval_ms: 200,
     job,
     offered_total: names::NOTIFICATIONS_OFFERED_TOTAL,
     failures_total: names::NOTIFICATION_OFFER_FAILURES_TOTAL,

@@ -78,6 +78,7 @@ pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> W
         let offered = Offered {
             name: "webhooks",
             queue: log_reader.queue,
+            interval_ms: 0,
             job: log_reader::job,
             offered_total: names::WEBHOOKS_OFFERED_TOTAL,
             failures_total: names::WEBHOOK_OFFER_FAILURES_TOTAL,

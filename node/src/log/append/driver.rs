@@ -28,6 +28,7 @@ use super::{
     handle::{Control, Queued, RETRY_AFTER_MS},
     journal::{Intake, Journal, JournalSettings},
     log::{Log, appended},
+    pace::Pace,
     parked::Parked,
     settle::{RefusedCommand, Settler, answer_known},
     waiting_marks::WaitingMarks,
@@ -94,6 +95,7 @@ struct Committer {
     look_ups: JoinSet<LookedUp>,
     details: Details,
     marks: WaitingMarks<Command>,
+    pace: Pace,
     cursors: Cursors,
     journal: Journal,
     /// The origin of the times that are passed to the journal.
@@ -131,6 +133,7 @@ pub async fn run(
         look_ups: JoinSet::new(),
         details: Details::default(),
         marks: WaitingMarks::new(settings.mark_interval, settings.batch_max, Instant::now()),
+        pace: Pace::new(Instant::now()),
         cursors: Cursors::default(),
         settler,
         cursors_due: Instant::now() + CURSOR_INTERVAL,
@@ -142,8 +145,11 @@ pub async fn run(
         if stop.is_cancelled() {
             break Ok(());
         }
-        let mut only_cursors = false;
+        let (mut only_cursors, mut is_idle) = (false, false);
         if committer.backlog.is_empty() {
+            if let Some(at) = committer.pace.next_at(Instant::now()).filter(|_| queue.len() < settings.batch_max) {
+                sleep_until(at).await;
+            }
             let marks_due = committer.marks.due_at().into_iter().chain(committer.journal_due()).min();
             tokio::select! {
                 // Control messages come first, so that a slot is open before its first command is taken.
@@ -155,6 +161,7 @@ pub async fn run(
                 () = sleep_until(marks_due.unwrap_or(committer.cursors_due)), if marks_due.is_some() => {}
                 () = sleep_until(committer.cursors_due) => {
                     only_cursors = !committer.cursors.is_empty();
+                    is_idle = !only_cursors;
                     if !only_cursors {
                         committer.cursors_due = Instant::now() + CURSOR_INTERVAL;
                     }
@@ -169,7 +176,8 @@ pub async fn run(
         while let Ok(message) = control.try_recv() {
             committer.on_control(message, &cursors_waiting);
         }
-        if committer.lane.is_new()
+        // Without this, a quiet lane would notice only at its next write that its store has gone back in time.
+        if (committer.lane.is_new() || is_idle && committer.lane.is_closed())
             && !committer.log.open_slots().is_empty()
             && stop.run_until_cancelled(committer.open_ahead(&mut control, &cursors_waiting)).await.is_none()
         {
@@ -276,6 +284,7 @@ impl Committer {
         let ready = self.take_ready();
         self.start_look_ups();
         let conversations = conversations_of(&ready.commands);
+        self.pace.begin(conversations.iter().copied(), Instant::now());
         self.decide(ready, stop).await?;
         self.outdate(&conversations);
         Ok(())

@@ -19,6 +19,7 @@ mod hash;
 mod import;
 mod journal;
 mod log;
+mod pace;
 mod parked;
 mod rules;
 mod settle;

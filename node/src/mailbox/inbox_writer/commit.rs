@@ -1,16 +1,13 @@
 //! Commits a batch, and handles every way in which the store can fail.
 
-use std::{
-    collections::{BTreeSet, HashSet},
-    time::Duration,
-};
+use std::{collections::HashSet, time::Duration};
 
-use tertulia_shard_map::{Epoch, Slot, UserId};
+use tertulia_shard_map::Slot;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{InboxWriter, InboxWriterInputs};
-use crate::store::{FoldBatch, Recovery};
+use crate::store::{FoldBatch, Recovery, StoreError};
 
 /// If a commit is still reconnecting after this time, new jobs are refused instead of queuing behind it.
 const REFUSE_AFTER: Duration = Duration::from_millis(500);
@@ -29,7 +26,6 @@ impl InboxWriter {
         inputs: &mut InboxWriterInputs,
         stop: &CancellationToken,
     ) -> anyhow::Result<HashSet<Slot>> {
-        self.cache.profiles_changing(&batch);
         let mut failed = HashSet::new();
         let mut waiting = vec![batch];
         while let Some(mut batch) = waiting.pop() {
@@ -38,13 +34,14 @@ impl InboxWriter {
             }
             match self.commit_once(&batch, inputs, stop).await? {
                 Committed::Yes => {
-                    self.cache.profiles_changed(&batch);
+                    let open = batch.rows.iter().filter(|(slot, ..)| self.slots.contains_key(slot));
+                    self.last_written.extend(open.map(|(slot, user, stored)| (*slot, (*user, stored.rev))));
                     self.memory.committed(batch);
                 }
                 Committed::Fenced(slots) => {
                     tracing::info!(?slots, "lost ownership of slots: they have another owner or epoch");
                     for slot in slots {
-                        self.cache.profiles_in_doubt(&take_slot(&mut batch, slot));
+                        take_slot(&mut batch, slot);
                         self.forget_slot(slot);
                         failed.insert(slot);
                     }
@@ -57,7 +54,6 @@ impl InboxWriter {
                     }
                 }
                 Committed::Refused => {
-                    self.cache.profiles_in_doubt(&batch);
                     for (slot, _) in batch.slots {
                         self.memory.forget_slot(slot);
                         failed.insert(slot);
@@ -78,12 +74,15 @@ impl InboxWriter {
         let refuse_after = started + REFUSE_AFTER;
         while let Err(failure) = self.lane.fold(batch).await {
             match inputs.give_back_during(self.lane.recover(failure), refuse_after, &mut self.broken).await? {
-                Recovery::Repeat => {
-                    if let Some((slot, epoch)) = self.find_loss(batch).await {
-                        self.losses.found(slot, epoch);
-                        return Ok(Committed::Fenced(batch.slots.iter().map(|(slot, _)| *slot).collect()));
+                Recovery::Repeat => match self.has_lost().await {
+                    Ok(true) => return Ok(Committed::Fenced(batch.slots.iter().map(|(slot, _)| *slot).collect())),
+                    Ok(false) | Err(StoreError::Rejected(_)) => {}
+                    // The batch builds on earlier rows, so write nothing until it is known that the store has them.
+                    Err(_) => {
+                        self.lane.close();
+                        inputs.give_back_during(self.lane.pause(), refuse_after, &mut self.broken).await;
                     }
-                }
+                },
                 Recovery::Unreachable => {
                     let pause = inputs.give_back_during(self.lane.pause(), refuse_after, &mut self.broken);
                     if stop.run_until_cancelled(pause).await.is_none() {
@@ -101,18 +100,29 @@ impl InboxWriter {
         Ok(Committed::Yes)
     }
 
-    /// Finds a slot whose committed rows are missing, as after a fail-over to a lagging standby. The batch builds on
-    /// those rows, and must not be written then.
-    async fn find_loss(&mut self, batch: &FoldBatch) -> Option<(Slot, Epoch)> {
-        let mailboxes: BTreeSet<(Slot, UserId)> = batch.rows.iter().map(|(slot, user, _)| (*slot, *user)).collect();
-        let mailboxes = Vec::from_iter(mailboxes);
-        // The error can be ignored: if this query fails, so will the commit.
-        let heads = self.lane.store().load_mailboxes(&mailboxes).await.ok()?;
-        let lost = mailboxes
-            .into_iter()
-            .zip(heads)
-            .find(|((_, user), head)| self.memory.head(*user).is_some_and(|known| known.rev > head.rev));
-        batch.slots.iter().find(|(slot, _)| lost.as_ref().is_some_and(|((of, _), _)| of == slot)).copied()
+    /// Reconnects while there is nothing to commit, so that a quiet writer notices a loss too.
+    pub(super) async fn check_connection(&mut self) {
+        if self.last_written.is_empty() || !self.lane.is_closed() || self.lane.reopen().await.is_err() {
+            return;
+        }
+        if self.has_lost().await.is_err() {
+            self.lane.close();
+        }
+    }
+
+    /// Whether committed rows are missing, as after a fail-over to a lagging standby. A store loses its newest commits, so
+    /// the last row that was written in each slot tells. If so, it reports the loss and closes all slots.
+    async fn has_lost(&mut self) -> Result<bool, StoreError> {
+        let mailboxes = Vec::from_iter(self.last_written.iter().map(|(slot, (user, _))| (*slot, *user)));
+        let heads = self.lane.store().load_mailboxes(&mailboxes).await?;
+        let lost = mailboxes.iter().zip(heads).find(|((slot, _), head)| self.last_written[slot].1 > head.rev);
+        let Some((&(slot, _), _)) = lost else { return Ok(false) };
+        tracing::error!(store = %self.lane.store_id(), %slot, "the store has lost changes of conversation lists; check whether a lagging standby was promoted or a backup restored");
+        self.losses.found(slot, self.slots[&slot]);
+        for slot in Vec::from_iter(self.slots.keys().copied()) {
+            self.forget_slot(slot);
+        }
+        Ok(true)
     }
 }
 

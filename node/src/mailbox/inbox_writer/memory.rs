@@ -9,7 +9,7 @@ use tertulia_wire::cluster::{ConversationView, GroupSize, InboxRow};
 use super::{
     changes::{BlockSeen, Changes, RowKey},
     index::MailboxIndex,
-    queue::{FlushScope, Flushed, FoldEntry, FoldItem, PersonWork, Round},
+    queue::{FlushScope, Flushed, FoldEntry, FoldItem, PersonWork, Rewind, Round},
 };
 use crate::{
     mailbox::fold::{only_advances, peer_of},
@@ -138,6 +138,11 @@ impl Memory {
                     InboxKey { slot: person.slot, user: person.user, conversation: keep.conversation },
                     &mut wanted,
                 );
+            }
+            if let PersonWork::Rewind(rows) = &person.what {
+                for &Rewind { conversation, .. } in rows {
+                    self.want_row(InboxKey { slot: person.slot, user: person.user, conversation }, &mut wanted);
+                }
             }
             if self.profiles.get_mut(&person.user).is_none() && wanted.seen_profiles.insert(person.user) {
                 wanted.profiles.push((person.slot, person.user));

@@ -23,7 +23,7 @@ use std::{
 };
 
 use tertulia_runtime::clock;
-use tertulia_shard_map::{Epoch, ShardMap, Slot};
+use tertulia_shard_map::{Epoch, Rev, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{BlockChange, Refusal};
 use tokio::{
     sync::{mpsc, watch},
@@ -42,11 +42,11 @@ use super::{presence::PresenceHandle, updates::SessionUpdate};
 use crate::{
     cluster::{losses::Losses, peers::Peers},
     jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
-    store::{LaneConnection, WatchPair, cache::Cache},
+    store::{LaneConnection, WatchPair},
 };
 
 pub use index::PageOrder;
-pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs};
+pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs, Rewind};
 pub(super) use queue::{FoldEntry, FoldItem, FoldJob, PersonJob, PersonReply, PersonWork, Start};
 pub use sign_out::{SignOutJob, SignOutTarget};
 
@@ -67,7 +67,6 @@ pub struct InboxWriterParts {
     pub presence: PresenceHandle,
     pub notify: NotifyHandle,
     pub webhooks: WebhooksHandle,
-    pub cache: Cache,
     pub losses: Losses,
     pub(super) updates: mpsc::Sender<SessionUpdate>,
 }
@@ -79,10 +78,11 @@ struct InboxWriter {
     presence: PresenceHandle,
     notify: NotifyHandle,
     webhooks: WebhooksHandle,
-    cache: Cache,
     losses: Losses,
     updates: mpsc::Sender<SessionUpdate>,
     slots: HashMap<Slot, Epoch>,
+    /// For each open slot, the user and the rev of the last row that was committed.
+    last_written: HashMap<Slot, (UserId, Rev)>,
     memory: Memory,
     unwritten: Unwritten,
     /// The streams, as (source, mailbox) slots, that have a gap because a job was dropped. Their jobs are refused until
@@ -96,7 +96,7 @@ pub async fn run(
     mut inputs: InboxWriterInputs,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
-    let InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, updates } = parts;
+    let InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, losses, updates } = parts;
     let mut inbox_writer = InboxWriter {
         lane,
         peers,
@@ -104,10 +104,10 @@ pub async fn run(
         presence,
         notify,
         webhooks,
-        cache,
         losses,
         updates,
         slots: HashMap::new(),
+        last_written: HashMap::new(),
         memory: Memory::new(),
         unwritten: Unwritten::new(settings.delay),
         broken: HashSet::new(),
@@ -135,6 +135,7 @@ pub async fn run(
                         .extend(std::mem::take(&mut gathering).folds.iter().map(|it| (it.from, it.slot)));
                 }
             }
+            Next::Idle => drop(stop.run_until_cancelled(inbox_writer.check_connection()).await),
             Next::Stopped => break,
         }
     }
@@ -158,6 +159,7 @@ impl InboxWriter {
         if self.slots.remove(&slot).is_none() {
             return;
         }
+        self.last_written.remove(&slot);
         self.memory.forget_slot(slot);
         self.unwritten.forget_slot(slot, Instant::now());
         self.broken.retain(|(_, to)| *to != slot);

@@ -14,10 +14,10 @@ use super::{
     changes::{ChangedProfile, Changes, ProfileOrigin},
     kept,
     memory::Memory,
-    queue::{PersonJob, PersonWork},
+    queue::{PersonJob, PersonWork, Rewind},
 };
 use crate::{
-    mailbox::updates::SessionUpdate,
+    mailbox::{fold, updates::SessionUpdate},
     store::{NameFrom, StoredProfile},
 };
 
@@ -73,6 +73,10 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
             kept::decide(memory, changes, job.slot, keep);
             return true;
         }
+        PersonWork::Rewind(rows) => {
+            rows.iter().for_each(|it| rewind(memory, changes, job, it));
+            return true;
+        }
     };
     if known.is_none() && !matches!(job.what, PersonWork::ImportProfile(_)) {
         next.record.fields.change(|fields| fields.first_seen_ms = Some(first_seen_ms));
@@ -93,6 +97,15 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         changes.profiles.insert(job.user, (job.slot, changed));
     }
     true
+}
+
+fn rewind(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, rewind: &Rewind) {
+    let key = (job.user, rewind.conversation);
+    let row = changes.rows.get(&key).map(|(_, row)| row).or_else(|| memory.row(&key).flatten());
+    if let Some(row) = row.filter(|row| row.last_event_id == rewind.lost) {
+        let row = fold::after_loss(row, rewind.newest.as_ref());
+        changes.rows.insert(key, (job.slot, row));
+    }
 }
 
 /// Whether the work names another team than the account has. An account's team never changes.
@@ -220,14 +233,16 @@ impl InboxWriter {
         let profile = match self.memory.profile(user) {
             Some(Some(profile)) if !failed.contains(&slot) => profile.record.clone(),
             // A user who has only ever used REST has no profile.
-            Some(None) if !failed.contains(&slot) && matches!(what, PersonWork::Keep(_)) => new_profile(user).record,
+            Some(None) if !failed.contains(&slot) && matches!(what, PersonWork::Keep(_) | PersonWork::Rewind(_)) => {
+                new_profile(user).record
+            }
             _ => return reply.refuse(Refusal::StoreUnavailable),
         };
         match what {
             PersonWork::SetProfile(_) | PersonWork::ImportProfile(_) | PersonWork::Erase { .. } => {
                 reply.send(CallReply::SetProfile(profile))
             }
-            PersonWork::Sanction(_) | PersonWork::Grant(_) | PersonWork::Merge { .. } => {
+            PersonWork::Sanction(_) | PersonWork::Grant(_) | PersonWork::Merge { .. } | PersonWork::Rewind(_) => {
                 reply.send(CallReply::SetProfile(profile))
             }
             PersonWork::Keep(keep) => {

@@ -3,12 +3,12 @@
 //! With an interval of 200 ms, a delivery at 0 ms is folded at once. Those at 10 and 150 ms are folded at 200 ms, after
 //! one query for their uncached rows. A sync at 50 ms takes its own slot's deliveries ahead of the others.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use tertulia_runtime::rpc::Responder;
-use tertulia_shard_map::{Epoch, SessionId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, SessionId, Slot, UserId};
 use tertulia_wire::{
-    SignIn,
+    EventRecord, SignIn,
     cluster::{
         CallReply, DeliverStanding, Few, GrantChange, ImportProfile, Keep, Membership, MergedProfile, Refusal,
         SetProfile,
@@ -37,6 +37,7 @@ use crate::store::{PagePlan, UnreadRow};
 const CHANNEL: usize = 16 * 1024;
 /// A round with this many items starts without waiting for the interval. It holds its thread for a few milliseconds.
 const ITEMS_MAX: usize = 1024;
+const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 pub enum Job {
     Fold(FoldJob),
@@ -179,6 +180,16 @@ pub enum PersonWork {
     SignOut(Box<SignOutJob>),
     Sanction(Box<SanctionChange>),
     Grant(Box<GrantChange>),
+    Rewind(Vec<Rewind>),
+}
+
+/// An inbox row that is ahead of its log, because the log's store has lost commits.
+pub struct Rewind {
+    pub conversation: ConversationId,
+    /// The row's newest event when the log was asked. If the row has another by now, it has gone back by itself.
+    pub lost: EventId,
+    /// The log's newest event, if it has any.
+    pub newest: Option<EventRecord>,
 }
 
 #[derive(Clone)]
@@ -302,6 +313,8 @@ pub(super) enum Next {
     /// The urgent slots' jobs, to commit before the rest of the round. Empty if only delayed rows are due.
     Urgent(Round),
     Control(Control),
+    /// No job has come for [`IDLE_AFTER`].
+    Idle,
     Stopped,
 }
 
@@ -334,7 +347,9 @@ impl InboxWriterInputs {
                     }
                 }
                 () = sleep_until(not_before), if round.items > 0 || round.writes_all => return Next::Round(std::mem::take(round)),
-                () = sleep_until(write_at.unwrap_or(not_before)), if write_at.is_some() => return Next::Urgent(Round::default()),
+                () = sleep_until(write_at.unwrap_or_else(|| Instant::now() + IDLE_AFTER)) => {
+                    return if write_at.is_some() { Next::Urgent(Round::default()) } else { Next::Idle };
+                }
             }
         }
     }
@@ -381,8 +396,6 @@ impl InboxWriterInputs {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use tertulia_wire::cluster::StreamResult;
 
     use super::*;

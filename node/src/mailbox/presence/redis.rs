@@ -11,7 +11,7 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_shard_map::UserId;
 use tokio::{
     sync::mpsc,
-    time::{MissedTickBehavior, interval},
+    time::{MissedTickBehavior, interval, sleep},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -20,6 +20,8 @@ use crate::{errors, metrics as names};
 /// How long a key outlives its session if the node dies before deleting it.
 const TTL: Duration = Duration::from_secs(60);
 const REFRESH: Duration = Duration::from_secs(20);
+/// Changes that follow a write wait this long, to share the next one.
+const PAUSE: Duration = Duration::from_millis(250);
 const TIMEOUT: Duration = Duration::from_millis(500);
 const COMMANDS_PER_PIPELINE: usize = 1000;
 
@@ -30,7 +32,7 @@ enum Change {
     Gone(UserId),
 }
 
-/// Reports changes of presence. It never waits: reports are consumed at once, even while Redis is down.
+/// Reports changes of presence. It never waits: reports are consumed within a second, even while Redis is down.
 #[derive(Clone)]
 pub struct RedisHandle(mpsc::UnboundedSender<Change>);
 
@@ -95,6 +97,9 @@ pub async fn run(client: RedisClient, inputs: RedisInputs, stop: CancellationTok
                 tracing::debug!(error = %errors::chain(&error), "failed to publish presence: Redis is unavailable");
                 break;
             }
+        }
+        if changes.len() < COMMANDS_PER_PIPELINE && stop.run_until_cancelled(sleep(PAUSE)).await.is_none() {
+            return Ok(());
         }
     }
 }

@@ -1,21 +1,15 @@
-//! A Redis cache for frequent reads: history pages ([`pages`]) and profiles ([`profiles`]).
+//! A Redis cache for the [`pages`] of groups.
 //!
-//! - A cached value is never returned unchecked. Each read also asks the store, in one snapshot, whether this node
-//!   still owns the slot and, for a conversation, who may read it and what its newest event is. The value is checked
-//!   against that, or against what this owner knows to be committed. So a Redis that is stale, slow, full, flushed,
-//!   down or corrupt costs bounded time and never changes an answer.
+//! - A cached page is never returned unchecked. Each read also asks the store, in one snapshot, whether this node still
+//!   owns the slot, who may read the conversation, and what its newest event is. So a Redis that is stale, slow, full,
+//!   flushed, down or corrupt costs bounded time and never changes an answer.
 //! - Correctness needs no invalidation, so no invalidation can be lost.
-//!
-//! Not here: message writes, and rows that change with every message (inboxes) or that decide permissions (members,
-//! blocks, devices).
 
 mod budget;
 mod codec;
 mod flights;
 mod pages;
-mod profiles;
 mod remote;
-mod versions;
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,83 +18,36 @@ use tertulia_runtime::{
     config::CacheConfig,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::UserId;
-use tertulia_wire::cluster::{HistoryEvents, HistoryRead, ProfileRecord};
+use tertulia_wire::cluster::{HistoryEvents, HistoryRead};
 
-use self::{pages::Pages, profiles::Profiles, remote::RemoteCache};
-use crate::{
-    metrics as names,
-    store::{FoldBatch, StoreError},
-};
+use self::{pages::Pages, remote::RemoteCache};
+use crate::{metrics as names, store::StoreError};
 
 pub use pages::At;
 
-/// The read cache. Cheap to clone. A disabled part is `None`, and its reads go straight to the store.
+/// The read cache, or `None` if it is off. Cheap to clone.
 #[derive(Clone)]
-pub struct Cache {
-    pages: Option<Arc<Pages>>,
-    profiles: Option<Arc<Profiles>>,
-}
+pub struct Cache(Option<Arc<Pages>>);
 
-/// Creates the cache, and starts its Redis task if any part is enabled.
+/// Creates the cache, and starts its Redis task if it is on.
 pub fn start(config: CacheConfig, client: RedisClient, supervisor: &Supervisor) -> Cache {
-    let has_pages = config.enabled && config.pages;
-    let has_profiles = config.enabled && config.profiles;
-    if !has_pages && !has_profiles {
-        return Cache { pages: None, profiles: None };
+    if !(config.enabled && config.pages) {
+        return Cache(None);
     }
     let (remote, inputs) = RemoteCache::new(client, Duration::from_millis(config.ttl_ms), config.bytes_max);
     supervisor.spawn(TaskSpec::fatal("cache"), remote.clone().run(inputs, supervisor.token()));
-    Cache {
-        pages: has_pages.then(|| Arc::new(Pages::new(remote.clone()))),
-        profiles: has_profiles.then(|| Arc::new(Profiles::new(remote))),
-    }
+    Cache(Some(Arc::new(Pages::new(remote))))
 }
 
 impl Cache {
-    /// A cached [`Store::history`](crate::store::Store::history).
+    /// A cached [`Store::history`](crate::store::Store::history). The page of a direct conversation is seldom read twice,
+    /// and a single event costs the store no more than the check of a cached one, so those are not cached.
     pub async fn history(&self, at: At<'_>, read: &HistoryRead) -> Result<Option<HistoryEvents>, StoreError> {
-        match &self.pages {
+        match self.0.as_ref().filter(|_| !read.conversation.is_direct() && read.limit > 1) {
             Some(pages) => pages.history(at, read).await,
             None => Ok(at.store.history(at.slot, at.epoch, read).await?.map(super::FoundHistory::readable)),
         }
     }
-
-    /// A cached [`Store::profiles`](crate::store::Store::profiles).
-    pub async fn profiles(&self, at: At<'_>, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
-        match &self.profiles {
-            Some(profiles) => profiles.read(at, users).await,
-            None => at.store.profiles(at.slot, at.epoch, users).await,
-        }
-    }
-
-    /// Call before committing a batch. Its profiles bypass the cache until the outcome is known.
-    pub fn profiles_changing(&self, batch: &FoldBatch) {
-        if let Some(profiles) = &self.profiles {
-            profiles.changing(batch);
-        }
-    }
-
-    /// Records that the whole batch is committed.
-    pub fn profiles_changed(&self, batch: &FoldBatch) {
-        if let Some(profiles) = &self.profiles {
-            profiles.changed(batch);
-        }
-    }
-
-    /// Records that the batch is not known to be committed. Its slots' profiles bypass the cache for the rest of the
-    /// epoch.
-    pub fn profiles_in_doubt(&self, batch: &FoldBatch) {
-        if let Some(profiles) = &self.profiles {
-            profiles.in_doubt(batch);
-        }
-    }
-}
-
-#[derive(Clone, Copy)]
-enum Kind {
-    Page,
-    Profile,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,11 +60,7 @@ enum CacheLookup {
     Skipped,
 }
 
-fn count(kind: Kind, outcome: CacheLookup) {
-    let kind = match kind {
-        Kind::Page => "page",
-        Kind::Profile => "profile",
-    };
+fn count(outcome: CacheLookup) {
     let outcome = match outcome {
         CacheLookup::Hit => "hit",
         CacheLookup::Shared => "shared",
@@ -126,5 +69,5 @@ fn count(kind: Kind, outcome: CacheLookup) {
         CacheLookup::Invalid => "invalid",
         CacheLookup::Skipped => "skipped",
     };
-    metrics::counter!(names::CACHE_REQUESTS_TOTAL, "kind" => kind, "outcome" => outcome).increment(1);
+    metrics::counter!(names::CACHE_REQUESTS_TOTAL, "kind" => "page", "outcome" => outcome).increment(1);
 }

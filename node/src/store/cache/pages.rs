@@ -19,7 +19,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    CacheLookup, Kind, count,
+    CacheLookup, count,
     flights::{Flights, Lead, Turn},
     remote::{CachedValue, RedisUnavailable, RemoteCache},
 };
@@ -91,7 +91,7 @@ impl Pages {
             let Some(page) = follow.landed(FLIGHT_TIMEOUT).await else { break };
             match judge(at, read, &page).await? {
                 PageCheck::Answer(answer) => {
-                    count(Kind::Page, CacheLookup::Shared);
+                    count(CacheLookup::Shared);
                     return Ok(Some(answer));
                 }
                 PageCheck::MayNotRead => return Ok(None),
@@ -99,7 +99,7 @@ impl Pages {
                 PageCheck::Unfit => break,
             }
         }
-        count(Kind::Page, CacheLookup::Skipped);
+        count(CacheLookup::Skipped);
         Ok(at.store.history(at.slot, at.epoch, read).await?.map(FoundHistory::readable))
     }
 
@@ -116,7 +116,7 @@ impl Pages {
             match judge(at, read, &known).await? {
                 PageCheck::Answer(answer) => {
                     lead.land(Arc::new(known));
-                    count(Kind::Page, CacheLookup::Hit);
+                    count(CacheLookup::Hit);
                     return Ok(Some(answer));
                 }
                 // Still share the page: the waiting readers check their own access.
@@ -128,7 +128,7 @@ impl Pages {
                 PageCheck::Unfit => outcome = CacheLookup::Skipped,
             }
         }
-        count(Kind::Page, outcome);
+        count(outcome);
         let Some(found) = at.store.history(at.slot, at.epoch, read).await? else { return Ok(None) };
         if let Some(page) = Page::of(&found, read.range) {
             let page = Arc::new(page);

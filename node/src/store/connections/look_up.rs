@@ -96,7 +96,7 @@ impl Store {
     }
 }
 
-/// Rewrites a single-slot look-up to take one slot per key, unless it reads the log.
+/// Rewrites a single-slot look-up to take one slot per key, unless it names the table `event`.
 ///
 /// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys can be rewritten. Its subquery
 /// must end with `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all
@@ -107,5 +107,6 @@ pub fn across_slots(sql: &str) -> Option<String> {
         sql.replacen("unnest($2", "unnest($1::int[], $2", 1)
             .replacen("AS want (", "AS want (slot, ", 1)
             .replace("slot = $1", "slot = want.slot")
+            .replace("($1, ", "(want.slot, ")
     })
 }

@@ -7,14 +7,18 @@ use std::{
 };
 
 use deadpool_postgres::Object;
+use futures_util::FutureExt as _;
 use metrics::{Counter, Histogram, counter, histogram};
-use tertulia_shard_map::{Slot, StoreId, UserId};
+use tertulia_shard_map::{StoreId, UserId};
 use tokio::time::timeout;
 use tokio_postgres::Row;
 
 use crate::metrics as names;
 use crate::store::{
-    AppendBatch, REPLY_TIMEOUT, Store, StoreError, connections::look_up::Column, ownership::claim::Params,
+    AppendBatch, REPLY_TIMEOUT, Store, StoreError,
+    connections::keys::{Key, rows_of_each},
+    connections::merged_reads::WaitingKeys,
+    ownership::claim::Params,
 };
 
 /// The kinds of client queries, used as a metric label.
@@ -221,20 +225,48 @@ impl Store {
         self.measured(query, reading).await
     }
 
-    /// Like [`ask_for`](Self::ask_for), for [`rows_of_keys`](Self::rows_of_keys). It calls `keys` once it has a connection.
-    pub(in crate::store) async fn read_by_keys<K>(
+    /// Like [`ask_for`](Self::ask_for), for [each key](super::keys).
+    pub(in crate::store) async fn ask_alone(
         &self,
         user: Option<UserId>,
-        query: Query,
-        sql: &str,
-        keys: impl FnOnce() -> Vec<K>,
-        slot: impl Fn(&K) -> Slot,
-        columns: impl Fn(&[&K]) -> Vec<Column>,
-    ) -> Result<Vec<(usize, Row)>, StoreError> {
+        statement: (Query, &str),
+        keys: Vec<Key>,
+    ) -> Result<Vec<Vec<Row>>, StoreError> {
+        if keys.is_empty() { Ok(Vec::new()) } else { self.ask_for_keys(user, statement, || keys).await }
+    }
+
+    /// Like [`ask_alone`](Self::ask_alone), but [merged](super::merged_reads) with other reads. Each key must take little time.
+    pub(in crate::store) async fn ask_merged(
+        &self,
+        statement: (Query, &'static str),
+        keys: Vec<Key>,
+    ) -> Result<Vec<Vec<Row>>, StoreError> {
+        let start = |waiting: WaitingKeys| {
+            let store = self.clone();
+            async move { store.ask_for_keys(None, statement, || waiting.take()).await }.boxed()
+        };
+        if keys.is_empty() { Ok(Vec::new()) } else { self.merged_reads.read(statement.1, keys, start).await }
+    }
+
+    /// [`ask_merged`](Self::ask_merged) for one key.
+    pub(in crate::store) async fn ask_one(
+        &self,
+        statement: (Query, &'static str),
+        key: Key,
+    ) -> Result<Vec<Row>, StoreError> {
+        Ok(self.ask_merged(statement, vec![key]).await?.pop().unwrap_or_default())
+    }
+
+    /// Calls `keys` once it has a connection.
+    async fn ask_for_keys(
+        &self,
+        user: Option<UserId>,
+        (query, sql): (Query, &str),
+        keys: impl FnOnce() -> Vec<Key>,
+    ) -> Result<Vec<Vec<Row>>, StoreError> {
         let reading = async {
             let (_turn, client) = (self.turn(user).await?, self.reader().await?);
-            let keys = keys();
-            let answered = timeout(REPLY_TIMEOUT, self.rows_of_keys(&client, sql, &keys, slot, columns)).await;
+            let answered = timeout(REPLY_TIMEOUT, rows_of_each(&client, sql, &keys())).await;
             answered.map_err(|_| abandon(client))?
         };
         self.measured(query, reading).await

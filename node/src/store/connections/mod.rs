@@ -2,6 +2,7 @@
 
 pub(super) mod failures;
 pub(super) mod idle;
+pub(super) mod keys;
 pub(super) mod look_up;
 pub(super) mod merged_reads;
 pub(super) mod meter;

@@ -1,20 +1,18 @@
-//! Caches the query plans of single-slot statements.
+//! Prepares statements about one slot, and caches their plans.
 //!
-//! Planning such a statement takes several times as long as running it. With the slot as a parameter, Postgres must
-//! replan every time or lock all slots' partitions. So a statement that reads the log has the slot number in
-//! its text, and a plan for each slot. Any other has one plan for all slots.
+//! The frequent ones read the log through `migrations/functions/log.sql`, and have one plan for all slots. One that names the
+//! table `event` gets the slot's number written into it, or Postgres would lock every partition. Few of those plans are kept.
 
 use std::borrow::Cow;
 
 use deadpool_postgres::Object;
 use tokio_postgres::{Error, Statement, types::Type};
 
-/// The most plans per connection, at about 60 KB each in Postgres. Apps cause five or six statements on the log, so this
-/// is enough for a node that serves 256 slots.
-const KEPT_MAX: usize = 2048;
+/// A connection keeps plans for single slots, of up to 500 KB each in Postgres, only while it has fewer plans than this.
+const KEPT_MAX: usize = 64;
 /// A full cache keeps its plans and takes no others. It is cleared after about this many misses, so that it follows the
 /// load.
-const MISSES_UNTIL_CLEARED: u32 = 8 * KEPT_MAX as u32;
+const MISSES_UNTIL_CLEARED: u32 = 16 * KEPT_MAX as u32;
 /// Planner settings for connections that run these statements. One plan serves small and large tables, so it must
 /// always use an index, in index order.
 pub const PLANNING: [(&str, &str); 5] = [
@@ -29,7 +27,7 @@ pub const PLANNING: [(&str, &str); 5] = [
 pub(in crate::store) async fn planned(client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
     let (sql, cache) = (of_slot(sql, slot), &client.statement_cache);
     let statement = client.prepare_typed_cached(&sql, &[Type::INT4]).await?;
-    if cache.size() > KEPT_MAX {
+    if matches!(sql, Cow::Owned(_)) && cache.size() > KEPT_MAX {
         cache.remove(&sql, &[Type::INT4]);
         if rand::random_ratio(1, MISSES_UNTIL_CLEARED) {
             cache.clear();
@@ -43,7 +41,7 @@ pub(in crate::store) async fn planned_for_once(client: &Object, sql: &str, slot:
     client.prepare_typed(&of_slot(sql, slot), &[Type::INT4]).await
 }
 
-/// The statement, with the slot written out if it reads the log.
+/// The statement, with the slot written out if it names the table `event`.
 pub fn of_slot(sql: &str, slot: i32) -> Cow<'_, str> {
     if !sql.contains(" event ") {
         return sql.into();

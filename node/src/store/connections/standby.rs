@@ -18,7 +18,12 @@ use tokio::time::{sleep, timeout};
 use tokio_postgres::Row;
 
 use crate::metrics::STANDBY_READS_TOTAL;
-use crate::store::{Store, StoreError, connections::meter::Query, make_pool, ownership::claim::Params};
+use crate::store::{
+    Store, StoreError,
+    connections::keys::{Key, rows_of_each},
+    connections::meter::Query,
+    make_pool,
+};
 
 /// A standby that takes longer is not worth waiting for.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -67,11 +72,11 @@ impl Standbys {
     }
 
     /// Runs a query on a standby. `None` if it fails or times out.
-    pub async fn ask(&self, sql: &str, params: &Params<'_>) -> Option<Vec<Row>> {
+    pub async fn ask(&self, sql: &str, key: &Key) -> Option<Vec<Row>> {
         let mut asked = None;
         let answer = timeout(ANSWER_TIMEOUT, async {
             let client = asked.insert(self.pool.timeout_get(&AT_ONCE).await?);
-            Ok::<_, StoreError>(params.ask(client, sql).await?)
+            Ok::<_, StoreError>(rows_of_each(client, sql, std::slice::from_ref(key)).await?.swap_remove(0))
         });
         match answer.await {
             Ok(Ok(rows)) => return Some(rows),
@@ -93,9 +98,8 @@ impl Store {
     /// result if `same` accepts it; `None` if it is stale or unavailable.
     pub(in crate::store) async fn by_standby<P, T>(
         &self,
-        query: Query,
-        sql: &str,
-        params: &Params<'_>,
+        (query, sql): (Query, &str),
+        key: &Key,
         of_primary: impl Future<Output = Result<P, StoreError>>,
         same: impl FnOnce(&[Row], &P) -> Option<T>,
     ) -> Result<Option<T>, StoreError> {
@@ -105,7 +109,7 @@ impl Store {
             return Ok(None);
         }
         let started = Instant::now();
-        let (rows, of_primary) = tokio::join!(standbys.ask(sql, params), of_primary);
+        let (rows, of_primary) = tokio::join!(standbys.ask(sql, key), of_primary);
         let of_primary = of_primary?;
         let Some(rows) = rows else {
             standbys.away.increment(1);

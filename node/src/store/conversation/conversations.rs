@@ -15,18 +15,17 @@ use crate::store::{
 };
 
 /// Uses the primary key.
-const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
+pub(in crate::store) const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
             c.settings, c.deleted_seq, c.ban_count \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id LIMIT 1) c";
-/// The newest events of each conversation, newest first. Uses the partition's index on (conversation_id, seq).
-const NEWEST: &str = "SELECT want.ord, e.seq, e.message_no, e.kind, e.sender_id \
+/// The newest events of each conversation, newest first.
+pub(in crate::store) const NEWEST: &str = "SELECT want.ord, e.seq, e.message_no, e.kind, e.sender_id \
      FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (id, events, ord) \
-     CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
-                         ORDER BY x.seq DESC LIMIT want.events) e";
+     CROSS JOIN LATERAL newest_events($1, want.id, want.events) e";
 /// The current members of conversations that are not large, by primary key. For a deleted direct conversation, its last
 /// members, because their blocks still apply.
-const MEMBERS: &str = sql!(
+pub(in crate::store) const MEMBERS: &str = sql!(
     "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, \
             m.blocks_peer, m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
@@ -34,10 +33,6 @@ const MEMBERS: &str = sql!(
      CROSS JOIN LATERAL (SELECT * FROM @members_ever y WHERE y.slot = $1 AND y.conversation_id = c.id \
                          AND (y.left_seq IS NULL OR c.kind = @direct AND y.left_seq = c.deleted_seq) OFFSET 0) m"
 );
-
-/// The statements that run on every cache miss. A test checks their query plans.
-pub const HOT_CONVERSATION_STATEMENTS: [(&str, &str); 3] =
-    [("conversations", LOAD), ("newest events", NEWEST), ("members", MEMBERS)];
 
 /// How many of the newest events are loaded and cached for a group, and for a direct conversation.
 pub const NEWEST_EVENTS: usize = tertulia_wire::limits::RECEIPT_EVENTS;

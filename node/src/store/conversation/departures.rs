@@ -8,11 +8,10 @@ use crate::store::{
     MemberKey, Store, StoreError, connections::look_up::column_of, conversation_column, counter, user_column,
 };
 
-/// Reads one slot, by primary keys. A departure whose event has expired counts as a removal.
+/// Uses the primary key. A departure whose event has expired counts as a removal.
 const DEPARTURES: &str = sql!(
     "SELECT want.ord, found.* FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (id, user_id, ord) \
-     CROSS JOIN LATERAL (SELECT m.left_seq, (SELECT e.sender_id = m.user_id FROM event e \
-             WHERE e.slot = $1 AND e.conversation_id = want.id AND e.seq = m.left_seq) IS TRUE \
+     CROSS JOIN LATERAL (SELECT m.left_seq, (SELECT e.sender_id = m.user_id FROM event_at($1, want.id, m.left_seq) e) IS TRUE \
          FROM @members_ever m WHERE m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id AND m.left_seq > 0 LIMIT 1) found"
 );
 

@@ -24,40 +24,33 @@ use crate::store::{
 /// delete event.
 macro_rules! has_expired {
     () => {
-        "(e.deleted_at_ms IS NOT NULL AND NOT EXISTS (SELECT 1 FROM conversation c, (SELECT FROM event y \
-                  WHERE y.slot = $1 AND y.conversation_id = e.conversation_id AND y.target_seq = e.seq \
-                    AND target_role(y.kind, y.body) = 3 ORDER BY y.seq + 0 LIMIT 1) deletion \
-              WHERE c.slot = $1 AND c.id = e.conversation_id AND c.floor_seq < e.seq OFFSET 0))"
+        "CASE WHEN e.deleted_at_ms IS NULL THEN false ELSE NOT (EXISTS (SELECT FROM conversation c \
+             WHERE c.slot = $1 AND c.id = e.conversation_id AND c.floor_seq < e.seq OFFSET 0) AND has_deletion($1, e.conversation_id, e.seq)) END"
     };
 }
 pub(in crate::store) use has_expired;
 
-/// Reads one slot: the message by the partition's index on (id), its replies by the index of targets, and its reactions by
-/// primary key. If retention has deleted the row of a thread's first message, a reply stands in for it.
-const TARGETS: &str = sql!(concat!(
+/// A message, and its reactions by primary key. If retention has deleted the row of a thread's first message, a reply stands
+/// in for it.
+pub(in crate::store) const TARGETS: &str = sql!(concat!(
     "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at_ms IS NOT NULL, e.target_seq IS NOT NULL, e.timer_s, e.edited_at_ms, \
-            coalesce(e.reply_count > 0, EXISTS (SELECT 1 FROM event y WHERE y.slot = $1 AND y.conversation_id = want.conversation \
-                    AND y.target_seq = e.seq AND target_role(y.kind, y.body) = 1 AND y.kind = @message ORDER BY y.seq + 0 OFFSET 0)), ",
+            coalesce(e.reply_count > 0, EXISTS (SELECT FROM newest_replies($1, want.conversation, ARRAY[e.seq], '{0}'))), ",
     has_expired!(),
     ", e.poll_body, e.poll_body IS NOT NULL AND e.poll_closed IS NULL AND EXISTS (SELECT 1 FROM reaction r WHERE r.slot = $1 \
             AND r.conversation_id = want.conversation AND r.message_seq = e.seq AND r.user_id = e.sender_id AND r.emoji = $6 OFFSET 0), ",
     reaction_columns!("want.conversation", "want.user_id"),
     " FROM unnest($2::uuid[], $3::uuid[], $4::uuid[]) WITH ORDINALITY AS want (conversation, message, user_id, ord) \
-     JOIN LATERAL (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.edited_at_ms, x.target_seq, x.timer_s, \
+     CROSS JOIN LATERAL (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.edited_at_ms, x.target_seq, x.timer_s, \
                           x.reply_count, x.reaction_emojis, x.reaction_counts, x.voter_count, x.poll_closed, x.poll_round, \
                           CASE WHEN position($5::bytea IN x.body) > 0 THEN x.body END AS poll_body \
-                   FROM event x WHERE x.slot = $1 AND x.id = want.message AND x.conversation_id = want.conversation \
+                   FROM event_with_id($1, want.message) x WHERE x.conversation_id = want.conversation \
                    UNION ALL SELECT y.conversation_id, y.target_seq, y.kind, y.sender_id, 0, NULL, NULL, NULL, \
                           NULL, NULL, NULL, NULL, NULL, NULL, NULL \
-                   FROM event y WHERE y.slot = $1 AND y.conversation_id = want.conversation AND y.target_id = want.message AND y.kind = @message \
-                       AND y.target_seq <= (SELECT c.removed_seq FROM conversation c WHERE c.slot = $1 AND c.id = want.conversation) \
-                   LIMIT 1) e ON true",
+                   FROM reply_to_removed($1, want.conversation, want.message) y LIMIT 1) e",
     counted!("want.conversation")
 ));
-/// Reads one slot, by the partition's index on (id).
 const BODIES: &str = "SELECT want.ord, e.body FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, message, ord) \
-     JOIN LATERAL (SELECT x.body FROM event x WHERE x.slot = $1 AND x.id = want.message AND x.conversation_id = want.conversation \
-                   LIMIT 1) e ON true";
+     CROSS JOIN LATERAL event_with_id($1, want.message) e WHERE e.conversation_id = want.conversation";
 /// Reads current members in one slot, by primary key.
 const MEMBERS_OF: &str = sql!(
     "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
@@ -65,13 +58,12 @@ const MEMBERS_OF: &str = sql!(
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      JOIN @members m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id"
 );
-/// Reads one slot, by the partition's index on (conversation_id, seq). A position whose row retention has deleted
-/// counts as the last such one.
+/// A position whose row retention has deleted counts as the last such one.
 const POSITIONS: &str = sql!(
     "SELECT want.ord, e.message_no - (e.seq > want.seq AND e.kind = @message AND NOT e.silent)::int \
      FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (conversation, seq, ord) \
-     JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation AND x.seq >= want.seq \
-                   ORDER BY x.seq LIMIT 1) e ON true"
+     CROSS JOIN LATERAL (SELECT x.removed_seq FROM conversation x WHERE x.slot = $1 AND x.id = want.conversation LIMIT 1) c \
+     CROSS JOIN event_at($1, want.conversation, greatest(want.seq, c.removed_seq + 1)) e"
 );
 /// Reads by primary key; sorts all members of one group.
 const SENIORITY: &str = sql!(
@@ -82,10 +74,9 @@ const SENIORITY: &str = sql!(
 const EVERYBODY: &str = sql!("SELECT m.user_id FROM @members m WHERE m.slot = $1 AND m.conversation_id = $2");
 /// Uses the primary key.
 const MEMBERS_EVER: &str = sql!("SELECT m.user_id FROM @readers_ever m WHERE m.slot = $1 AND m.conversation_id = $2");
-/// Uses the partition's index on (conversation_id, seq). An imported message's key begins with U+0001.
+/// An imported message's key begins with U+0001.
 const LAST_MESSAGES: &str = sql!(
-    "SELECT e.sender_id, max(e.created_at_ms) \
-     FROM (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $2 ORDER BY x.seq DESC LIMIT $3) e \
+    "SELECT e.sender_id, max(e.created_at_ms) FROM newest_events($1, $2, $3) e \
      WHERE e.kind IN (@message, @shadowed_message) AND ascii(e.temp_id) <> 1 AND e.silent IS NOT TRUE GROUP BY 1"
 );
 

@@ -12,20 +12,16 @@ use crate::store::{
     conversation_column, user_column,
 };
 
-/// Reads one slot, by the partition's index on (conversation_id, sender_id, temp_id). The last column marks an edit
-/// in a deleted conversation, which may not be emptied yet. A decision is such an edit, and has another's text.
-const DUPLICATES: &str = sql!(concat!(
+/// The last column marks an edit in a deleted conversation, which may not be emptied yet. A decision is such an edit, and
+/// has another's text.
+pub(in crate::store) const DUPLICATES: &str = sql!(concat!(
     "SELECT want.ord, ",
     record_columns!(),
     ", e.payload_hash, e.kind = @edit AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 \
          AND c.id = e.conversation_id AND c.deleted_seq > e.seq OFFSET 0) \
      FROM unnest($2::uuid[], $3::uuid[], $4::text[]) WITH ORDINALITY AS want (conversation, sender, temp_id, ord) \
-     JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation \
-                   AND x.sender_id = want.sender AND x.temp_id = want.temp_id) e ON true"
+     CROSS JOIN LATERAL event_with_key($1, want.conversation, want.sender, want.temp_id) e"
 ));
-
-/// Runs for every message shortly after a take-over. A test checks its query plan.
-pub const HOT_DUPLICATE_STATEMENTS: [(&str, &str); 1] = [("duplicates", DUPLICATES)];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DuplicateKey<'a> {

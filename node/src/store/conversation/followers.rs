@@ -19,16 +19,16 @@ use crate::store::{
     conversation_column, conversation_from, event_from, user_column, user_from,
 };
 
-/// Each room's newest event and its followers, by the partition's index on (conversation_id, seq) and by primary key.
+/// Each room's newest event, and its followers by primary key.
 const LOAD: &str = sql!(
     "SELECT want.ord, e.id, e.created_at_ms, m.follows_until_ms, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, \
             m.read_message_no, m.blocks_peer, m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
-     CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id ORDER BY x.seq DESC LIMIT 1) e \
+     CROSS JOIN LATERAL newest_events($1, want.id, 1) e \
      LEFT JOIN LATERAL (SELECT * FROM @followers y WHERE y.slot = $1 AND y.conversation_id = want.id OFFSET 0) m ON true"
 );
 
-/// The event at which each of these users started or stopped following, or the next that retention has left. Uses the same indexes.
+/// The event at which each of these users started or stopped following, or the next that retention has left. Uses primary keys.
 const FOLLOWINGS: &str = sql!(
     "SELECT c.id, m.user_id, m.left_seq IS NOT NULL, c.name, e.seq, e.id, e.created_at_ms, e.message_no, c.settings \
      FROM unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \

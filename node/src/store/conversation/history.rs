@@ -13,9 +13,10 @@ use uuid::Uuid;
 
 use crate::store::{
     Store, StoreError, column,
+    connections::keys::{Key, Value},
     connections::meter::Query,
     conversation::record::record_columns,
-    conversation::responses::{response_columns, responses, shown},
+    conversation::responses::{page, response_columns, shown},
     conversation_column, conversation_from, counter, event_from, user_column,
 };
 
@@ -36,12 +37,12 @@ macro_rules! first_seq {
     };
 }
 
-/// Whether this node owns the slot, which seqs the reader may read, and the conversation's newest event. By primary
-/// keys, the end of the log by the partition's index on (conversation_id, seq).
+/// Whether this node owns the slot, which seqs the reader may read, and the conversation's newest event. `readable_slot` is
+/// NULL unless there is something to read.
 macro_rules! view {
     ($conversation:literal) => {
         concat!(
-            "(SELECT ",
+            "(SELECT *, CASE WHEN owner AND first_seq <= last_seq THEN $1 END AS readable_slot FROM (SELECT ",
             owner!(),
             " AS owner, ",
             $crate::store::conversation::history::first_seq!(),
@@ -51,57 +52,83 @@ macro_rules! view {
             $conversation,
             " LEFT JOIN @readers_ever m ON m.slot = $1 AND m.user_id = $6 AND m.conversation_id = ",
             $conversation,
-            " LEFT JOIN LATERAL (SELECT x.seq, x.id FROM event x WHERE x.slot = $1 AND x.conversation_id = ",
+            " LEFT JOIN newest_events($1, ",
             $conversation,
-            " ORDER BY x.seq DESC LIMIT 1) l ON true) head "
+            ", 1) l ON true OFFSET 0) found) head "
         )
     };
 }
 
-/// Reads by primary keys, and the partition's index on (conversation_id, seq).
+/// The [`view!`], and the events of the query `$page` in `$order`. See [`page!`] for `$may_have_replies`.
 macro_rules! history {
-    ($events:expr, $range:literal) => {
+    ($order:literal, $may_have_replies:expr, $($page:expr),+) => {
         concat!(
             "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
             record_columns!(),
             response_columns!("$5"),
             " FROM ",
             view!("$5"),
-            "LEFT JOIN LATERAL (SELECT * FROM ",
-            $events,
-            " e WHERE e.slot = $1 AND e.conversation_id = $5 \
-                  AND e.seq BETWEEN head.first_seq AND head.last_seq AND ",
-            $range,
-            " LIMIT $9) e ON true ",
-            responses!("$5")
+            page!("$5", $may_have_replies, $($page),+),
+            " ORDER BY ",
+            $order
         )
     };
 }
-pub(in crate::store) use first_seq;
-pub(in crate::store) use history;
-pub(in crate::store) use owner;
-pub(in crate::store) use view;
 
-const HISTORY_AFTER: &str = sql!(history!("event", "e.seq > $8 ORDER BY e.seq"));
-const HISTORY_BEFORE: &str = sql!(history!("event", "e.seq < $8 ORDER BY e.seq DESC"));
+/// A page of the events in `$events` that match `$range`, which ends with their order.
+macro_rules! events_among {
+    ($events:expr, $range:literal) => {
+        concat!(
+            "SELECT * FROM ",
+            $events,
+            " e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq BETWEEN head.first_seq AND head.last_seq AND ",
+            $range,
+            " LIMIT $9"
+        )
+    };
+}
+
+/// For a page without gaps. If it reaches the end of the log, it has all replies to its messages.
+macro_rules! has_or_precedes_replies {
+    () => {
+        "max(p.seq) < head.log_seq OR bool_or(p.kind = @message AND p.target_seq IS NOT NULL)"
+    };
+}
+pub(in crate::store) use {events_among, first_seq, history, owner, view};
+
+/// The first `$9` events after `$8` or, if that is NULL, the last up to `$10`. Seqs are contiguous, so both are a range.
+pub(in crate::store) const HISTORY: &str = sql!(history!(
+    "CASE WHEN $8 IS NULL THEN -e.seq ELSE e.seq END",
+    has_or_precedes_replies!(),
+    "SELECT * FROM log_range(head.readable_slot, $5, greatest(head.first_seq - 1, $8::bigint), \
+         least(head.last_seq, $10::bigint, CASE WHEN $8 IS NOT NULL THEN greatest(head.first_seq - 1, $8) + $9::bigint END), $9)"
+));
 /// The messages among the last `$8` events that are not deleted. Shadowed ones can fill at most half of a page.
 const NEWEST_MESSAGES: &str = sql!(history!(
-    "event",
-    "e.seq > head.last_seq - $8 AND e.deleted_at_ms IS NULL AND (e.kind = @message OR e.kind = @shadowed_message AND e.seq > head.last_seq - $9::bigint / 2) \
-     ORDER BY e.seq DESC"
+    "e.seq DESC",
+    "true",
+    events_among!(
+        "event",
+        "e.seq > head.last_seq - $8 AND e.deleted_at_ms IS NULL \
+         AND (e.kind = @message OR e.kind = @shadowed_message AND e.seq > head.last_seq - $9::bigint / 2) ORDER BY e.seq DESC"
+    )
 ));
 /// The messages `$8` that are not deleted.
 const SOME_MESSAGES: &str = sql!(history!(
-    "event",
-    "e.seq = ANY ($8::bigint[]) AND e.kind = @message AND e.deleted_at_ms IS NULL ORDER BY e.seq"
+    "e.seq",
+    "true",
+    events_among!(
+        "event",
+        "e.seq = ANY ($8::bigint[]) AND e.kind = @message AND e.deleted_at_ms IS NULL ORDER BY e.seq"
+    )
 ));
 const NEWEST_MESSAGES_EVENTS_MAX: u64 = 5_000;
 /// The number of [`view!`] columns that precede an event's own.
 pub(in crate::store) const READER_VIEW_COLUMNS: usize = 6;
 
-/// The history of many conversations in one slot, because planning costs several times as much as reading one. Returns
-/// the events that fit in `$10` bytes, and a row without an event for a conversation that has none to read.
-const HISTORY_BATCH: &str = sql!(concat!(
+/// The history of many conversations in one slot. Returns the events that fit in `$10` bytes, and a row without an event for a
+/// conversation that has none to read.
+pub(in crate::store) const HISTORY_BATCH: &str = sql!(concat!(
     "SELECT * FROM (SELECT head.owner, head.first_seq, head.last_seq, want.id AS conversation, ",
     record_columns!(),
     response_columns!("want.id"),
@@ -109,18 +136,16 @@ const HISTORY_BATCH: &str = sql!(concat!(
        sum(coalesce(octet_length(e.body), 0) + 64) OVER (ORDER BY want.ord, e.seq ROWS UNBOUNDED PRECEDING) AS bytes \
      FROM unnest($5::uuid[], $8::bigint[]) WITH ORDINALITY AS want (id, after, ord) CROSS JOIN LATERAL ",
     view!("want.id"),
-    "LEFT JOIN LATERAL (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id \
-          AND e.seq BETWEEN head.first_seq AND head.last_seq AND e.seq > coalesce(want.after, head.last_seq - $9) \
-          ORDER BY e.seq LIMIT $9) e ON true ",
-    responses!("want.id"),
+    page!(
+        "want.id",
+        has_or_precedes_replies!(),
+        "SELECT x.* FROM greatest(head.first_seq - 1, least(coalesce(want.after, head.last_seq - $9), head.last_seq)) AS start, \
+             log_range(head.readable_slot, want.id, start, least(head.last_seq, start + $9), $9) x"
+    ),
     ") found WHERE bytes <= $10 ORDER BY ord, seq"
 ));
 /// The number of columns of [`HISTORY_BATCH`] that precede an event's own.
 const BATCH_COLUMNS: usize = 4;
-
-/// Frequent statements, by name. A test checks their query plans.
-pub const HOT_HISTORY_STATEMENTS: [(&str, &str); 3] =
-    [("history after", HISTORY_AFTER), ("history before", HISTORY_BEFORE), ("history batch", HISTORY_BATCH)];
 
 /// Reads only the [`ReaderView`], without events.
 const HEAD: &str = sql!(concat!(
@@ -129,14 +154,13 @@ const HEAD: &str = sql!(concat!(
 ));
 
 /// Reads the [`ReaderView`], and the reader's own reactions to the messages `$8`. Uses primary keys.
-const READER_VIEW: &str = sql!(concat!(
+pub(in crate::store) const READER_VIEW: &str = sql!(concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, own.seqs, own.emojis FROM ",
     view!("$5"),
     "LEFT JOIN LATERAL (SELECT array_agg(r.message_seq) AS seqs, array_agg(r.emoji) AS emojis FROM unnest($8::bigint[]) AS message (seq) \
          CROSS JOIN LATERAL (SELECT * FROM reaction x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.message_seq = message.seq \
                              AND x.user_id = $6 OFFSET 0) r \
-         WHERE is_current(r.emoji, r.poll_round, \
-                          (SELECT e.poll_round FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = message.seq))) own ON true"
+         WHERE is_current(r.emoji, r.poll_round, (SELECT e.poll_round FROM event_at($1, $5, message.seq) e))) own ON true"
 ));
 
 /// The seqs that a reader may read, and the conversation's current version, from one snapshot.
@@ -200,11 +224,17 @@ impl Store {
         epoch: Epoch,
         read: &HistoryRead,
     ) -> Result<Option<FoundHistory>, StoreError> {
-        let (sql, bound) = ranged(read.range, [HISTORY_AFTER, HISTORY_BEFORE]);
-        let limit = i64::from(read.limit) + 1;
-        let (claim, conversation) = (self.claim(slot, epoch), conversation_column(read.conversation));
-        let (user, kind) = reader_columns(read.reader);
-        let params = claim.and(&[&conversation, &user, &kind, &bound, &limit]);
+        let (after, last) = match read.range {
+            HistoryRange::After(seq) => (Some(seq), None),
+            HistoryRange::Before(seq) => (None, Some(Seq::new(seq.get().saturating_sub(1)))),
+            HistoryRange::Latest => (None, None),
+        };
+        let mut key = self.reader_key((slot, epoch), read.conversation, read.reader);
+        key.extend([after.into(), Value::counter(Some(u64::from(read.limit) + 1)), last.into()]);
+        // A single event, as for a notification or a webhook, takes little time and is new.
+        if read.limit == 1 {
+            return found_history(&self.ask_one((Query::History, HISTORY), key).await?, read);
+        }
         // Only older pages go to a standby. The newest has often just changed, so a standby would lag.
         if read.range != HistoryRange::Latest {
             let of_primary = async {
@@ -216,11 +246,12 @@ impl Store {
                 let found = found_history(rows, read).ok()?;
                 (found.as_ref().map(|found| found.view) == *view).then_some(found)
             };
-            if let Some(found) = self.by_standby(Query::History, sql, &params, of_primary, same).await? {
+            if let Some(found) = self.by_standby((Query::History, HISTORY), &key, of_primary, same).await? {
                 return Ok(found);
             }
         }
-        found_history(&self.ask_for(read.reader.user(), Query::History, sql, &params).await?, read)
+        let found = self.ask_alone(read.reader.user(), (Query::History, HISTORY), vec![key]).await?;
+        found_history(&found[0], read)
     }
 
     /// Like the latest page of [`history`](Self::history), but only with messages.
@@ -319,6 +350,12 @@ impl Store {
         Ok(Some((view, own)))
     }
 
+    /// The first parameters of a statement for [`ask_alone`](Self::ask_alone), as for [`read_as`](Self::read_as).
+    pub(in crate::store) fn reader_key(&self, at: (Slot, Epoch), conversation: ConversationId, reader: Reader) -> Key {
+        let (user, kind) = reader_columns(reader);
+        self.key(at, &[conversation.into(), Value::Id(user), Value::Int(kind)])
+    }
+
     /// A statement whose first parameters are slot, epoch, owner, conversation and reader.
     pub(in crate::store) async fn read_as(
         &self,
@@ -370,15 +407,6 @@ pub(in crate::store) fn view_of(row: &Row) -> Result<Option<ReaderView>, StoreEr
     let (Some(first_seq), Some(last_seq), Some(log_seq)) = (seq(1)?, seq(2)?, seq(3)?) else { return Ok(None) };
     let (log_id, emptyings) = (event_from(row.try_get(4)?), row.try_get::<_, Option<i64>>(5)?.map_or(0, counter));
     Ok(Some(ReaderView { first_seq, last_seq, log_seq, log_id, emptyings }))
-}
-
-/// Picks the statement for a range, and the seq to pass to it.
-pub(in crate::store) fn ranged(range: HistoryRange, [after, before]: [&str; 2]) -> (&str, i64) {
-    match range {
-        HistoryRange::After(seq) => (after, column(seq.get().min(i64::MAX as u64))),
-        HistoryRange::Before(seq) => (before, column(seq.get().min(i64::MAX as u64))),
-        HistoryRange::Latest => (before, i64::MAX),
-    }
 }
 
 pub fn page_bytes(record: &EventRecord) -> usize {

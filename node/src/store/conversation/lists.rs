@@ -13,17 +13,14 @@ use crate::store::{
     connections::meter::Query,
     connections::of_users::{ServedUser, USER_COLUMNS, of_users},
     conversation::history::{owned, owner, view},
-    conversation::previews::PREVIEWS,
     event_column, user_column, user_from,
 };
 
-/// The message by the partition's index on (id), its reactions by primary key.
-const REACTIONS: &str = sql!(concat!(
+/// Reads the message's reactions by primary key.
+pub(in crate::store) const REACTIONS: &str = sql!(concat!(
     "SELECT head.owner, e.seq IS NOT NULL, who.user_id, who.emojis FROM ",
     view!("$5"),
-    "LEFT JOIN (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms, x.poll_round FROM event x \
-                WHERE x.slot = $1 AND x.id = $8 OFFSET 0) e \
-          ON e.conversation_id = $5 AND e.seq BETWEEN head.first_seq AND head.last_seq \
+    "LEFT JOIN event_with_id($1, $8) e ON e.conversation_id = $5 AND e.seq BETWEEN head.first_seq AND head.last_seq \
           AND (e.kind = @message OR e.kind = @shadowed_message AND (e.sender_id = $6 OR $7 = @as_app)) \
      LEFT JOIN LATERAL (SELECT r.user_id, array_agg(r.emoji ORDER BY r.emoji) AS emojis FROM reaction r \
           WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq = e.seq AND e.deleted_at_ms IS NULL \
@@ -36,12 +33,9 @@ const REACTIONS: &str = sql!(concat!(
 
 /// Uses primary keys.
 pub(in crate::store) const SHOW_PRESENCE: &str = of_users!(
-    "(SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = $6) IS NOT TRUE \
-     AND (want.user_id = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id) IS NOT FALSE)"
+    "(SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $6) IS NOT TRUE \
+     AND ($5 = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = $5) IS NOT FALSE)"
 );
-
-/// Frequent statements, by name. A test checks their query plans.
-pub const HOT_LIST_STATEMENTS: [(&str, &str); 2] = [("previews", PREVIEWS), ("reactions", REACTIONS)];
 
 impl Store {
     /// `None` if the reader may not read the message.

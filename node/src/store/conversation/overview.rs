@@ -25,12 +25,12 @@ use crate::store::{
     user_column, user_from,
 };
 
-/// Reads by primary keys; the end of the log by the partition's index on (conversation_id, seq).
-const CONVERSATION: &str = sql!(concat!(
+/// Uses primary keys.
+pub(in crate::store) const CONVERSATION: &str = sql!(concat!(
     "SELECT ",
     owner!(),
     ", c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, m.role, \
-       nullif((SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), c.deleted_seq), \
+       nullif((SELECT x.seq FROM newest_events($1, $5, 1) x), c.deleted_seq), \
        ",
     is_blocked!(),
     ", c.settings, @m_is_follower AND m.left_seq IS NULL \
@@ -46,7 +46,7 @@ const MEMBERS: &str = sql!(concat!(
      FROM (SELECT ",
     owner!(),
     " AS owner, @m_is_follower AS follows, ($7 = @as_app OR m.user_id IS NOT NULL) \
-            AND EXISTS (SELECT 1 FROM event x WHERE x.slot = $1 AND x.conversation_id = $5) AS may, \
+            AND EXISTS (SELECT FROM newest_events($1, $5, 1)) AS may, \
             $7 < @as_app AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND (c.large OR ",
     is_blocked!(),
     ")) AS hidden \
@@ -56,12 +56,12 @@ const MEMBERS: &str = sql!(concat!(
          UNION ALL SELECT * FROM @readers_ever x WHERE head.follows AND x.slot = $1 AND x.conversation_id = $5 AND x.user_id = $6 AND $6 > $8) m ON head.may"
 ));
 
-/// Reads by primary key, the end of each log by the partition's index on (conversation_id, seq).
+/// Uses the primary key.
 const HEADS: &str = sql!(concat!(
     "SELECT want.ord, c.name, e.seq, e.id, e.created_at_ms, e.message_no, c.settings \
      FROM unnest($5::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN conversation c ON c.slot = $1 AND c.id = want.id AND c.kind = @group \
-     JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id ORDER BY x.seq DESC LIMIT 1) e ON true \
+     CROSS JOIN newest_events($1, want.id, 1) e \
      WHERE ",
     owner!()
 ));
@@ -84,8 +84,8 @@ impl Store {
         epoch: Epoch,
         read: &ConversationRead,
     ) -> Result<Option<ConversationRecord>, StoreError> {
-        let query = (Query::Conversation, CONVERSATION);
-        let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[]).await?;
+        let key = self.reader_key((slot, epoch), read.conversation, read.reader);
+        let rows = self.ask_one((Query::Conversation, CONVERSATION), key).await?;
         let row = owned(&rows)?;
         let (Some(kind), Some(last_seq)) = (row.try_get::<_, Option<i16>>(1)?, row.try_get::<_, Option<i64>>(10)?)
         else {

@@ -3,82 +3,78 @@
 use std::collections::BTreeMap;
 
 use tertulia_connect::sql;
-use tertulia_shard_map::{Epoch, Slot, UserId};
+use tertulia_shard_map::{Epoch, Seq, Slot, UserId};
 use tertulia_wire::{
     Open,
     client::ConversationSettings,
-    cluster::{PreviewFields, PreviewRecord, UnreadSpan},
+    cluster::{PreviewFields, PreviewRecord, Reader, UnreadSpan},
     decode_message,
 };
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, column,
-    connections::look_up::{Column, column_of},
+    Store, StoreError,
+    connections::keys::{Key, Value},
     connections::meter::Query,
-    conversation::history::{first_seq, owned, owner, view},
+    conversation::history::{first_seq, owner, view},
     conversation::record::{open, record_columns},
-    conversation::responses::{response_columns, responses, shown},
-    conversation_column, counter, user_column,
+    conversation::responses::{page, response_columns, shown},
+    counter,
+    user::unread_counts::Counted,
 };
 
 /// How many of a conversation's newest events are looked at. Older unread messages are counted by `message_no`.
-const EVENTS_MAX: i64 = 1000;
+const EVENTS_MAX: u64 = 1000;
 const MENTIONERS_MAX: usize = 32;
 
-/// The unread messages among the newest events.
-macro_rules! unread {
-    () => {
-        "FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id AND x.seq > greatest(span.read, span.edge) \
-           AND x.seq <= span.last AND x.kind = @message AND NOT x.silent AND x.deleted_at_ms IS NULL AND x.sender_id <> $6"
-    };
-}
-
-/// One row for each conversation, in order. By primary keys, and the partition's index on (conversation_id, seq). `$11`
-/// selects full previews rather than only counts.
+/// Counts the reader's unread messages after `$8` and up to `$9`, among the newest `$10` events. `$11` asks for the last message
+/// and the settings, and `$12` for mentions.
+///
+/// `$13` to `$15` describe an earlier [`Counted`]. If that still fits, only the events after it are read.
 ///
 /// A body may mention the reader if it has the bytes of the id, or of `mentions_all`. Text can have those too, so the
 /// first 32 KiB of such bodies are returned for decoding, each after its sender's id.
-pub(in crate::store) const PREVIEWS: &str = sql!(concat!(
-    "SELECT head.owner, \
-       (SELECT count(*) ",
-    unread!(),
-    ") + coalesce((SELECT z.message_no - a.message_no + (a.kind = @message AND NOT a.silent)::integer FROM event a, event z \
-                   WHERE span.read < span.edge AND a.slot = $1 AND a.conversation_id = want.id AND a.seq = span.read + 1 \
-                     AND z.slot = $1 AND z.conversation_id = want.id AND z.seq = span.edge), 0), \
-       ARRAY(SELECT uuid_send(x.sender_id) || CASE WHEN sum(octet_length(x.body)) OVER (ORDER BY x.seq) <= 32768 THEN x.body ELSE '' END ",
-    unread!(),
-    " AND $11 AND (position(uuid_send($6) IN x.body) > 0 OR position('\\xa16cc3'::bytea IN x.body) > 0)), \
-       (SELECT c.settings FROM conversation c WHERE c.slot = $1 AND c.id = want.id AND $11 AND span.last IS NOT NULL), ",
+pub(in crate::store) const PREVIEW: &str = sql!(concat!(
+    "SELECT head.owner, span.read, span.last, head.emptyings, span.continues, unread.changes_counted, \
+       unread.count + coalesce((SELECT z.message_no - a.message_no + (a.kind = @message AND NOT a.silent)::integer \
+                                FROM event_at($1, $5, span.read + 1) a, event_at($1, $5, span.edge) z \
+                                WHERE span.read < span.edge AND NOT span.continues), 0), \
+       unread.mentions, (SELECT c.settings FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND $11 AND span.last IS NOT NULL), ",
     record_columns!(of_message),
-    response_columns!("want.id"),
-    " FROM unnest($5::uuid[], $8::bigint[], $9::bigint[]) WITH ORDINALITY AS want (id, read, last, ord) \
-     CROSS JOIN LATERAL ",
-    view!("want.id"),
-    "LEFT JOIN LATERAL (SELECT greatest(head.first_seq - 1, want.read) AS read, \
-                               least(want.last, head.last_seq) AS last, least(want.last, head.last_seq) - $10 AS edge \
-                        WHERE head.first_seq IS NOT NULL AND head.last_seq IS NOT NULL OFFSET 0) span ON true \
-     LEFT JOIN LATERAL (SELECT * FROM event e WHERE $11 AND e.slot = $1 AND e.conversation_id = want.id \
-          AND e.seq > greatest(head.first_seq - 1, span.edge) AND e.seq <= span.last AND (e.kind = @message OR e.kind = @shadowed_message AND e.sender_id = $6) \
-          ORDER BY e.seq DESC LIMIT 1) e ON true ",
-    responses!("want.id"),
-    " ORDER BY want.ord"
+    response_columns!("$5"),
+    " FROM ",
+    view!("$5"),
+    "LEFT JOIN LATERAL (SELECT *, last - $10 AS edge, (read = $13 AND $14 BETWEEN last - $10 AND last AND head.emptyings = $15) IS true AS continues \
+         FROM (SELECT greatest(head.first_seq - 1, $8) AS read, least($9, head.last_seq) AS last) ends \
+         WHERE head.first_seq IS NOT NULL AND head.last_seq IS NOT NULL OFFSET 0) span ON true \
+     CROSS JOIN LATERAL (SELECT count(*) FILTER (WHERE x.is_unread), \
+             bool_or(span.continues AND x.kind IN (@edit, @delete, @shadowed_delete) AND x.target_seq BETWEEN span.read + 1 AND $14) IS true AS changes_counted, \
+             array_agg(uuid_send(x.sender_id) || CASE WHEN x.bytes <= 32768 THEN x.body ELSE '' END) FILTER (WHERE x.may_mention) AS mentions \
+         FROM (SELECT y.kind, y.target_seq, y.sender_id, y.body, y.is_unread, y.may_mention, \
+                      sum(octet_length(y.body)) FILTER (WHERE y.may_mention) OVER (ROWS UNBOUNDED PRECEDING) AS bytes \
+               FROM (SELECT r.*, u.is_unread, u.is_unread AND $12 \
+                                AND (position(uuid_send($6) IN r.body) > 0 OR position('\\xa16cc3'::bytea IN r.body) > 0) AS may_mention \
+                     FROM log_range(head.readable_slot, $5, greatest(span.read, span.edge, CASE WHEN span.continues THEN $14 END), span.last, $10) r, \
+                          LATERAL (SELECT r.kind = @message AND NOT r.silent AND r.deleted_at_ms IS NULL AND r.sender_id <> $6 AS is_unread) u) y) x) unread",
+    page!(
+        "$5",
+        "span.last < head.log_seq",
+        "SELECT * FROM log_range(head.readable_slot, $5, greatest(head.first_seq - 1, span.edge), span.last, 1, $6) WHERE $11"
+    )
 ));
 /// The columns before the last message.
-const PREVIEW_COLUMNS: usize = 4;
+const PREVIEW_COLUMNS: usize = 9;
 
-/// The conversations in which the user can read everything after a seq, and nothing was ever removed without an event.
-/// Checks the fence, and reads by primary keys.
+/// Has a row if the user can read everything after `$8`, and nothing was ever removed without an event. Checks the fence,
+/// and reads by primary keys.
 pub(in crate::store) const INTACT: &str = sql!(concat!(
-    "SELECT want.ord FROM unnest($2::bigint[], $3::uuid[], $8::bigint[]) WITH ORDINALITY AS want (epoch, id, read, ord) \
-     CROSS JOIN LATERAL (SELECT 1 FROM conversation c, @readers_ever m \
-         WHERE c.slot = $1 AND c.id = want.id AND m.slot = $1 AND m.conversation_id = want.id AND m.user_id = $6 \
-           AND EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = want.epoch AND f.node = $4 \
-                       AND f.incarnation = $5 OFFSET 0) \
-           AND c.emptyings = 0 AND ",
+    "SELECT true FROM conversation c, @readers_ever m \
+     WHERE c.slot = $1 AND c.id = $5 AND m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND c.emptyings = 0 AND ",
+    owner!(),
+    " AND ",
     first_seq!(),
-    " <= greatest(want.read, 1) OFFSET 0) intact"
+    " <= greatest($8, 1)"
 ));
 
 /// A span, and the slot and epoch at which this node serves its conversation.
@@ -95,83 +91,114 @@ impl Store {
     /// For each span, in order, its `unread_visible` if that is known without a read of the log. It is known if it is
     /// remembered, or if the span has only unread messages, because a deletion would be one more event.
     pub async fn known_counts(&self, user: UserId, spans: &[ServedSpan]) -> Result<Vec<Option<u64>>, StoreError> {
-        let (mut counts, mut candidates) = (Vec::with_capacity(spans.len()), Vec::new());
+        let (mut counts, mut candidates, mut keys) = (Vec::with_capacity(spans.len()), Vec::new(), Vec::new());
         for (index, &(at, span)) in spans.iter().enumerate() {
             let as_of = self.unread_counts.as_of(at);
             counts.push(as_of.and_then(|as_of| self.unread_counts.get(as_of, user, &span)));
             let events = span.last_seq.and_then(|last| last.get().checked_sub(span.read_seq.get()));
-            if counts[index].is_none() && events == Some(span.unread) {
-                candidates.extend(as_of.map(|as_of| (index, as_of)));
+            if let Some(as_of) = as_of.filter(|_| counts[index].is_none() && events == Some(span.unread)) {
+                candidates.push((index, as_of));
+                keys.push(self.span_key(user, (at, span)));
             }
         }
-        if candidates.is_empty() {
-            return Ok(counts);
-        }
-        let ((node, incarnation), as_member) = (self.writer_columns(), 0_i32);
-        let keys = || candidates.iter().map(|&(index, _)| spans[index]).collect();
-        let columns = |keys: &[&ServedSpan]| -> Vec<Column> {
-            vec![
-                column_of(keys, |((_, epoch), _)| column(epoch.get())),
-                column_of(keys, |(_, span)| conversation_column(span.conversation)),
-                Box::new(node),
-                Box::new(incarnation),
-                Box::new(user_column(user)),
-                Box::new(as_member),
-                column_of(keys, |(_, span)| column(span.read_seq.get())),
-            ]
-        };
-        for (key, _) in
-            self.read_by_keys(Some(user), Query::Lists, INTACT, keys, |it: &ServedSpan| it.0.0, columns).await?
-        {
-            let (index, as_of) = candidates[key];
-            let (_, span) = spans[index];
-            self.unread_counts.insert(as_of, user, span, span.unread);
-            counts[index] = Some(span.unread);
+        for ((index, as_of), rows) in candidates.into_iter().zip(self.ask_merged((Query::Lists, INTACT), keys).await?) {
+            if !rows.is_empty() {
+                let (_, span) = spans[index];
+                self.unread_counts.insert(as_of, user, span, span.unread);
+                counts[index] = Some(span.unread);
+            }
         }
         Ok(counts)
     }
 
-    /// A preview for each span, in order. It is empty where the user is not a member.
+    /// A preview for each span whose slot this node owns, in any order. It is empty where the user is not a member.
     pub async fn previews(
         &self,
-        (slot, epoch): (Slot, Epoch),
         user: UserId,
-        spans: &[UnreadSpan],
+        spans: &[ServedSpan],
         detail: PreviewDetail,
     ) -> Result<Vec<PreviewRecord>, StoreError> {
-        let as_of = self.unread_counts.as_of((slot, epoch));
-        let ids: Vec<Uuid> = spans.iter().map(|it| conversation_column(it.conversation)).collect();
-        let read: Vec<i64> = spans.iter().map(|it| column(it.read_seq.get())).collect();
-        let last: Vec<Option<i64>> = spans.iter().map(|it| it.last_seq.map(|seq| column(seq.get()))).collect();
-        let (claim, reader, as_member) = (self.claim(slot, epoch), user_column(user), 0_i32);
         let is_full = detail == PreviewDetail::Full;
-        let params = claim.and(&[&ids, &reader, &as_member, &read, &last, &EVENTS_MAX, &is_full]);
-        let rows = self.ask_for(Some(user), Query::Lists, PREVIEWS, &params).await?;
-        owned(&rows)?;
-        let remembered = |(row, span): (&Row, &UnreadSpan)| {
-            let preview = preview(row, user, span)?;
-            if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
-                self.unread_counts.insert(as_of, user, *span, preview.unread_visible);
-            }
-            Ok(preview)
+        let with_earlier = |&(at, span): &ServedSpan| {
+            let earlier = self.unread_counts.counted(at.1, user, span.conversation);
+            ((at, span), self.unread_counts.as_of(at), earlier.filter(|it| it.mentioned_by.is_some() || !is_full))
         };
-        rows.iter().zip(spans).map(remembered).collect()
+        let (mut unread, mut previews) = (Vec::from_iter(spans.iter().map(with_earlier)), Vec::new());
+        // A span is read a second time if an edit or a deletion has outdated its earlier count.
+        while !unread.is_empty() {
+            let keys = unread.iter().map(|(span, _, earlier)| self.preview_key(user, *span, is_full, earlier.as_ref()));
+            let found = self.ask_alone(Some(user), (Query::Lists, PREVIEW), keys.collect()).await?;
+            for (((at, span), as_of, earlier), rows) in std::mem::take(&mut unread).into_iter().zip(found) {
+                let row = rows.first().ok_or(StoreError::Unreadable("preview"))?;
+                if !row.try_get::<_, bool>(0)? {
+                    continue;
+                }
+                if row.try_get(5)? {
+                    unread.push(((at, span), as_of, None));
+                    continue;
+                }
+                let counted = count(row, user, is_full, earlier)?;
+                let preview = preview(row, &span, &counted)?;
+                if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
+                    self.unread_counts.insert(as_of, user, span, preview.unread_visible);
+                }
+                self.unread_counts.keep(at.1, user, span.conversation, counted);
+                previews.push(preview);
+            }
+        }
+        Ok(previews)
+    }
+
+    fn span_key(&self, user: UserId, (at, span): ServedSpan) -> Key {
+        let mut key = self.reader_key(at, span.conversation, Reader::Member(user));
+        key.push(Some(span.read_seq).into());
+        key
+    }
+
+    fn preview_key(&self, user: UserId, span: ServedSpan, is_full: bool, earlier: Option<&Counted>) -> Key {
+        let mut key = self.span_key(user, span);
+        key.extend([span.1.last_seq.into(), Value::counter(Some(EVENTS_MAX))]);
+        key.extend([is_full, has_mentions(is_full, earlier)].map(Value::Flag));
+        key.extend([earlier.map(|it| it.read), earlier.map(|it| it.last)].map(Value::from));
+        key.push(Value::counter(earlier.map(|it| it.emptyings)));
+        key
     }
 }
 
-fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, StoreError> {
-    // The part that is counted by `message_no` may hold the user's own messages.
-    let unread_visible = counter(row.try_get(1)?).min(span.last_seq.map_or(u64::MAX, |_| span.unread));
-    let candidates: Vec<&[u8]> = row.try_get(2)?;
+/// A count without a preview looks for mentions only to keep those of the earlier count current.
+fn has_mentions(is_full: bool, earlier: Option<&Counted>) -> bool {
+    is_full || earlier.is_some_and(|it| it.mentioned_by.is_some())
+}
+
+/// Adds what the row has counted to the earlier count, if it continues that.
+fn count(row: &Row, user: UserId, is_full: bool, earlier: Option<Counted>) -> Result<Counted, StoreError> {
+    let number = |index| row.try_get::<_, Option<i64>>(index).map(|it| it.map_or(0, counter));
+    let has_mentions = has_mentions(is_full, earlier.as_ref());
+    let continues = row.try_get::<_, Option<bool>>(4)? == Some(true);
+    let Counted { unread, mentioned_by, .. } = earlier.filter(|_| continues).unwrap_or_default();
+    let mut mentioned_by = mentioned_by.unwrap_or_default();
     let mentions = |body: &[u8]| decode_message(body).is_ok_and(|it| it.mentions_all || it.mentions.contains(&user));
-    let mut by_sender: BTreeMap<UserId, u64> = BTreeMap::new();
-    for (sender, body) in candidates.into_iter().filter_map(<[u8]>::split_first_chunk) {
+    let candidates: Option<Vec<&[u8]>> = row.try_get(7)?;
+    for (sender, body) in candidates.into_iter().flatten().filter_map(<[u8]>::split_first_chunk) {
         if body.is_empty() || mentions(body) {
-            *by_sender.entry(UserId::from_bytes(*sender)).or_default() += 1;
+            *mentioned_by.entry(UserId::from_bytes(*sender)).or_default() += 1;
         }
     }
-    let unread_mentions: u64 = by_sender.values().sum();
-    let settings = open::<ConversationSettings>(row, 3)?.value();
+    Ok(Counted {
+        read: Seq::new(number(1)?),
+        last: Seq::new(number(2)?),
+        emptyings: number(3)?,
+        unread: unread + number(6)?,
+        mentioned_by: has_mentions.then_some(mentioned_by),
+    })
+}
+
+fn preview(row: &Row, span: &UnreadSpan, counted: &Counted) -> Result<PreviewRecord, StoreError> {
+    // The part that is counted by `message_no` may hold the user's own messages.
+    let unread_visible = counted.unread.min(span.last_seq.map_or(u64::MAX, |_| span.unread));
+    let by_sender = || counted.mentioned_by.iter().flat_map(BTreeMap::iter).map(|(sender, count)| (*sender, *count));
+    let unread_mentions: u64 = by_sender().map(|(_, count)| count).sum();
+    let settings = open::<ConversationSettings>(row, 8)?.value();
     let set = |text: String| (!text.is_empty()).then_some(text);
     let message: Option<Uuid> = row.try_get(PREVIEW_COLUMNS)?;
     Ok(PreviewRecord {
@@ -190,7 +217,7 @@ fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, 
             encrypted: settings.encrypted,
             encryption: Some(settings.encryption).filter(|policy| !policy.is_unset()),
             encryption_on: settings.encryption_on,
-            mentioned_by: by_sender.into_iter().take(MENTIONERS_MAX).collect(),
+            mentioned_by: by_sender().take(MENTIONERS_MAX).collect(),
         }),
     })
 }

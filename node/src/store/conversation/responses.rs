@@ -47,31 +47,32 @@ macro_rules! response_columns {
         concat!(
             ", ",
             $crate::store::conversation::responses::reaction_columns!($conversation, "$6"),
-            ", newest_reply.*"
+            ", e.replies, e.reply_id, e.reply_seq, e.reply_by, e.reply_at"
         )
     };
 }
 
-/// The joins for [`response_columns!`]. The newest reply comes from the partition's index of targets.
-macro_rules! responses {
-    ($conversation:literal) => {
+/// Joins the events of the query `$page` as `e`, with all that [`response_columns!`] needs. Replies are looked up once for the
+/// whole page, and only if the aggregate `$may_have_replies` holds for its events `p`.
+macro_rules! page {
+    ($conversation:literal, $may_have_replies:expr, $($page:expr),+) => {
         concat!(
-            $crate::store::conversation::responses::counted!($conversation),
-            "LEFT JOIN LATERAL (SELECT coalesce(e.reply_count, (SELECT count(*) FROM (SELECT FROM event y WHERE y.slot = $1 AND y.target_seq = e.seq \
-                      AND target_role(y.kind, y.body) = 1 AND y.kind = @message AND y.conversation_id = ",
+            " LEFT JOIN LATERAL (WITH page AS MATERIALIZED (",
+            $($page,)+
+            "), replied AS MATERIALIZED (SELECT r.* FROM ( \
+                 SELECT array_agg(p.seq) FILTER (WHERE p.kind = @message AND p.reply_count IS DISTINCT FROM 0) AS seqs, \
+                        array_agg(p.reply_count) FILTER (WHERE p.kind = @message AND p.reply_count IS DISTINCT FROM 0) AS counts \
+                 FROM page p HAVING ",
+            $may_have_replies,
+            ") unknown, newest_replies($1, ",
             $conversation,
-            " ORDER BY y.seq + 0) each)) AS replies, y.id AS reply_id, y.seq AS reply_seq, y.sender_id AS reply_by, y.created_at_ms AS reply_at \
-                  FROM event y WHERE e.kind = @message AND e.reply_count IS DISTINCT FROM 0 AND y.slot = $1 AND y.target_seq = e.seq \
-                      AND target_role(y.kind, y.body) = 1 AND y.kind = @message AND y.conversation_id = ",
-            $conversation,
-            " ORDER BY y.seq + 0 DESC LIMIT 1) newest_reply ON true"
+            ", unknown.seqs, unknown.counts) r) \
+             SELECT * FROM page LEFT JOIN replied ON replied.thread_seq = page.seq) e ON true",
+            $crate::store::conversation::responses::counted!($conversation)
         )
     };
 }
-pub(in crate::store) use counted;
-pub(in crate::store) use reaction_columns;
-pub(in crate::store) use response_columns;
-pub(in crate::store) use responses;
+pub(in crate::store) use {counted, page, reaction_columns, response_columns};
 
 /// The votes of the users `$7` in the polls `$6`, by primary keys.
 const VOTES: &str = concat!(
@@ -79,8 +80,7 @@ const VOTES: &str = concat!(
     owner!(),
     ", vote.* FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT e.id, r.user_id, r.emoji FROM unnest($6::bigint[]) AS poll (seq) \
-         CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.seq = poll.seq \
-                             AND x.deleted_at_ms IS NULL LIMIT 1) e \
+         CROSS JOIN LATERAL (SELECT * FROM event_at($1, $5, poll.seq) x WHERE x.deleted_at_ms IS NULL LIMIT 1) e \
          CROSS JOIN unnest($7::uuid[]) AS viewer (id) \
          CROSS JOIN LATERAL (SELECT * FROM reaction x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.message_seq = e.seq \
                              AND x.user_id = viewer.id OFFSET 0) r \

@@ -5,7 +5,7 @@ use tertulia_connect::sql;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
     client::ThreadMark,
-    cluster::{HistoryEvents, Reader, ThreadRead, ThreadRecord, ThreadsRead},
+    cluster::{HistoryEvents, HistoryRange, Reader, ThreadRead, ThreadRecord, ThreadsRead},
     limits::{HISTORY_PAGE_BYTES, THREADS_EVENTS_MAX, THREADS_MAX},
 };
 
@@ -13,10 +13,10 @@ use crate::store::{
     MemberKey, Store, StoreError, column,
     connections::meter::Query,
     conversation::history::{
-        READER_VIEW_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, view, view_of,
+        READER_VIEW_COLUMNS, events_among, found_history, history, owned, owner, page_bytes, view, view_of,
     },
     conversation::record::record_columns,
-    conversation::responses::{response_columns, responses, shown},
+    conversation::responses::{page, response_columns, shown},
     counter, event_column,
 };
 
@@ -37,28 +37,38 @@ macro_rules! thread {
         )
     };
 }
-const THREAD_AFTER: &str = sql!(history!(thread!("y.seq + 0 > $8 ORDER BY y.seq + 0"), "e.seq > $8 ORDER BY e.seq"));
-const THREAD_BEFORE: &str =
-    sql!(history!(thread!("y.seq + 0 < $8 ORDER BY y.seq + 0 DESC"), "e.seq < $8 ORDER BY e.seq DESC"));
+const THREAD_AFTER: &str = sql!(history!(
+    "e.seq",
+    "true",
+    events_among!(thread!("y.seq + 0 > $8 ORDER BY y.seq + 0"), "e.seq > $8 ORDER BY e.seq")
+));
+pub(in crate::store) const THREAD_BEFORE: &str = sql!(history!(
+    "e.seq DESC",
+    "true",
+    events_among!(thread!("y.seq + 0 < $8 ORDER BY y.seq + 0 DESC"), "e.seq < $8 ORDER BY e.seq DESC")
+));
 
 /// The newest `$11` events and the first messages by the partition's index on (conversation_id, seq), replies by its
 /// index of targets. `$8` and `$9` are the reader's read marks per thread, and `$10` is the default. A
 /// deleted message without a sender stands in for a first message that the reader may not read. An imported reply
 /// counts as read by the conversation's read mark, because an import has no marks for threads. `$13` is that mark if
 /// `member` lacks it.
-const THREADS: &str = sql!(concat!(
+pub(in crate::store) const THREADS: &str = sql!(concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
     record_columns!(of_message),
     response_columns!("$5"),
     ", (SELECT count(*) FROM unnest(e.of_others) AS reply \
         WHERE reply > greatest(e.read, ($9::bigint[])[array_position($8::bigint[], e.seq)], $10)) AS unread FROM ",
     view!("$5"),
-    "LEFT JOIN LATERAL (SELECT f.*, lately.newest, replies.* \
+    page!(
+        "$5",
+        "true",
+        "SELECT f.*, lately.newest, replies.* \
          FROM (SELECT x.target_seq, x.target_id, max(x.seq) AS newest FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 \
                    AND x.seq > greatest(head.last_seq - $11, head.first_seq - 1) AND x.kind = @message AND x.target_id IS NOT NULL GROUP BY 1, 2) lately \
          CROSS JOIN LATERAL (SELECT ",
-    record_columns!(of_message),
-    ", e.reply_count, e.reaction_emojis, e.reaction_counts, e.voter_count, e.poll_closed, e.poll_round \
+        record_columns!(of_message),
+        ", e.reply_count, e.reaction_emojis, e.reaction_counts, e.voter_count, e.poll_closed, e.poll_round \
              FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = lately.target_seq AND lately.target_seq >= head.first_seq \
              UNION ALL SELECT lately.target_id, $5, lately.target_seq, 0, 1::smallint, '00000000-0000-0000-0000-000000000000', \
                  committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false, false, \
@@ -71,13 +81,10 @@ const THREADS: &str = sql!(concat!(
                              SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = @message \
                                AND target_role(y.kind, y.body) = 1 \
                                AND y.seq + 0 >= head.first_seq ORDER BY y.seq + 0) y) replies \
-         WHERE f.sender_id = $6 OR replies.has_own ORDER BY lately.newest DESC LIMIT $12) e ON true ",
-    responses!("$5"),
+         WHERE f.sender_id = $6 OR replies.has_own ORDER BY lately.newest DESC LIMIT $12"
+    ),
     " ORDER BY e.newest DESC"
 ));
-
-/// Frequent statements, by name. A test checks their query plans.
-pub const HOT_THREAD_STATEMENTS: [(&str, &str); 2] = [("thread", THREAD_BEFORE), ("threads", THREADS)];
 
 impl Store {
     /// As [`history`](Self::history), of one message and its replies.
@@ -88,7 +95,12 @@ impl Store {
         read: &ThreadRead,
     ) -> Result<Option<HistoryEvents>, StoreError> {
         let ThreadRead { history, message } = read;
-        let (sql, bound) = ranged(history.range, [THREAD_AFTER, THREAD_BEFORE]);
+        let (sql, bound) = match history.range {
+            HistoryRange::After(seq) => (THREAD_AFTER, seq.get()),
+            HistoryRange::Before(seq) => (THREAD_BEFORE, seq.get()),
+            HistoryRange::Latest => (THREAD_BEFORE, u64::MAX),
+        };
+        let bound = i64::try_from(bound).unwrap_or(i64::MAX);
         let (query, limit, message) = ((Query::Threads, sql), i64::from(history.limit) + 1, event_column(*message));
         let rows = self
             .read_as(query, (slot, epoch), history.conversation, history.reader, &[&bound, &limit, &message])

@@ -23,12 +23,12 @@ use crate::store::{
 /// whether one is active.
 pub(in crate::store) const DEVICES: &str = of_users!(
     "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids), d.sign_in, d.state = 1 \
-     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id \
+     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = $5 \
          AND (d.state = 1 OR is_recovery_device(d.device_id))"
 );
 /// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
 /// at most a thousand rows.
-const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
+pub(in crate::store) const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                AND f.incarnation = $4) AS owner, \
             d.newest_position, m.position, m.message_id, m.sender_id, m.sender_device_id, m.body, m.created_at_ms \
      FROM (VALUES (1)) one \
@@ -38,19 +38,15 @@ const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot =
          AND m.position <= least(d.newest_position, greatest(d.acknowledged, $7) + $8) \
      ORDER BY m.position";
 /// Checks the fence, and reads the backup's header by primary key.
-const BACKUP_HEADER: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
+pub(in crate::store) const BACKUP_HEADER: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                     AND f.incarnation = $4) AS owner, b.body \
      FROM (VALUES (1)) one LEFT JOIN key_backup b ON b.slot = $1 AND b.user_id = $5 AND b.entry_id = ''";
 /// Checks the fence, and reads the backup's entries in primary key order.
-const BACKUP_ENTRIES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
+pub(in crate::store) const BACKUP_ENTRIES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                      AND f.incarnation = $4) AS owner, b.entry_id, b.body \
      FROM (VALUES (1)) one LEFT JOIN LATERAL \
          (SELECT x.entry_id, x.body FROM key_backup x WHERE x.slot = $1 AND x.user_id = $5 AND x.entry_id > $6 \
           AND x.body <> '' ORDER BY x.entry_id LIMIT $7) b ON true ORDER BY b.entry_id";
-
-/// Frequent statements, by name. A test checks their query plans.
-pub const HOT_KEY_STATEMENTS: [(&str, &str); 3] =
-    [("key messages", MESSAGES), ("backup header", BACKUP_HEADER), ("backup entries", BACKUP_ENTRIES)];
 
 impl Store {
     /// The active devices of these users.
@@ -61,7 +57,7 @@ impl Store {
             // The outer join returns an all-NULL row for a user without devices.
             let Some(id) = row.try_get::<_, Option<Uuid>>(USER_COLUMNS)? else { continue };
             let address = DeviceAddress { user: *user, device: KeyDeviceId::from_bytes(id.into_bytes()) };
-            if row.try_get(9)? {
+            if row.try_get(USER_COLUMNS + 7)? {
                 active.push((address, row));
             } else {
                 closed.entry(*user).or_default().insert(address.device);
@@ -166,14 +162,14 @@ fn device(
     closed_recovery: Option<KeyDeviceId>,
     row: &Row,
 ) -> Result<KeyDeviceRecord, StoreError> {
-    let sign_in: Open<Option<SignIn>> = open(row, 8)?;
+    let sign_in: Open<Option<SignIn>> = open(row, USER_COLUMNS + 6)?;
     Ok(KeyDeviceRecord {
         address,
-        name: row.try_get(3)?,
-        identity_key: row.try_get(4)?,
-        signing_key: row.try_get(5)?,
-        signature: row.try_get(6)?,
-        one_time_keys: u32::try_from(row.try_get::<_, i32>(7)?).unwrap_or(0),
+        name: row.try_get(USER_COLUMNS + 1)?,
+        identity_key: row.try_get(USER_COLUMNS + 2)?,
+        signing_key: row.try_get(USER_COLUMNS + 3)?,
+        signature: row.try_get(USER_COLUMNS + 4)?,
+        one_time_keys: u32::try_from(row.try_get::<_, i32>(USER_COLUMNS + 5)?).unwrap_or(0),
         details: Open::new(KeyDeviceDetails { sign_in: sign_in.value(), closed_recovery }),
     })
 }

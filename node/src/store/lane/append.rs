@@ -1,5 +1,6 @@
 //! The append path's group commit, which writes a whole batch in one round trip.
 
+use tertulia_connect::sql;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::{EventKind, EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
@@ -14,11 +15,13 @@ pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$
      CASE WHEN $55::bool IS NOT NULL THEN commit_journal($1, $2, $55, $56, $57, $58,$59,$60,$61,$62,$63,$64) END";
 
 /// The fast path for a batch of only new messages, as most are. A unique index rejects duplicates.
-pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
-         temp_id, payload_hash, body, on_behalf, keeps_unread) \
-     SELECT e.* FROM check_fence($1, $2, $3, $4, $5, $6) fence, \
+pub(super) const MESSAGES: &str = sql!(
+    "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
+         temp_id, payload_hash, body, on_behalf, keeps_unread, reply_count, voter_count) \
+     SELECT e.*, CASE WHEN e.kind = @message THEN 0 END, CASE WHEN e.kind = @message THEN 0 END FROM check_fence($1, $2, $3, $4, $5, $6) fence, \
          unnest($7::int[], $8::uuid[], $9::bigint[], $10::uuid[], $11::bigint[], $12::smallint[], $13::uuid[], $14::bigint[], \
-             $15::text[], $16::bigint[], $17::bytea[], $18::bool[], $19::bool[]) e";
+             $15::text[], $16::bigint[], $17::bytea[], $18::bool[], $19::bool[]) AS e (slot, conversation, seq, id, message_no, kind)"
+);
 
 /// A conversation that is new, or whose name, settings, size or number of members changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -163,7 +166,7 @@ impl AppendBatch {
         !self.pasts.is_empty() || !self.polls.is_empty() || self.followers().next().is_some()
     }
 
-    /// Whether the batch has only plain messages, so that [`MESSAGES`] can write it.
+    /// Whether the batch has only plain messages, or writes nothing at all. [`MESSAGES`] can write it then.
     fn has_messages_alone(&self) -> bool {
         let Self {
             slots: _,
@@ -171,7 +174,7 @@ impl AppendBatch {
             members,
             events,
             reactions,
-            polls: _,
+            polls,
             standings,
             block_changes: _,
             journal,
@@ -182,13 +185,13 @@ impl AppendBatch {
         let has_others = !conversations.is_empty()
             || !members.is_empty()
             || !reactions.is_empty()
+            || !polls.is_empty()
             || !standings.is_empty()
             || journal.is_some()
             || !cursors.is_empty()
             || !pasts.is_empty()
             || !expiries.is_empty();
         !has_others
-            && !events.is_empty()
             && events
                 .iter()
                 .all(|event| event.record.target.is_none() && !event.record.is_silent() && !event.is_by_outsider)
@@ -198,6 +201,9 @@ impl AppendBatch {
 impl LaneConnection {
     pub async fn append(&mut self, batch: &AppendBatch) -> Result<(), StoreError> {
         if batch.has_messages_alone() {
+            if batch.events.is_empty() {
+                return self.confirm(&batch.slots).await;
+            }
             return match self.append_messages(batch).await {
                 Err(StoreError::Rejected(error)) if error.code() == Some(&SqlState::UNIQUE_VIOLATION) => {
                     Err(StoreError::Duplicate)

@@ -13,9 +13,6 @@ use crate::store::{
 pub(super) const STATEMENT: &str = "SELECT commit_mailboxes($1,$2,$3,$4,$5,$6, \
      $7,$8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18,$19,$20,$21,$22,$23, $24,$25,$26,$27,$28, $29,$30,$31,$32,$33,$34,$35, $36,$37)";
 
-/// For a batch without changes, such as that of most sign-ins.
-const CHECK_FENCE: &str = "SELECT check_fence($1,$2,$3,$4,$5,$6)";
-
 /// Updates only the positions of existing inbox rows, by primary key. Not for partitioned tables, where it would lock
 /// every partition.
 const ADVANCE: &str = "UPDATE inbox i SET last_event_id = n.last_event_id, last_seq = n.last_seq, last_message_no = n.last_message_no, \
@@ -46,7 +43,7 @@ pub struct FoldBatch {
 impl LaneConnection {
     pub async fn fold(&mut self, batch: &FoldBatch) -> Result<(), StoreError> {
         if batch.rows.is_empty() && batch.blocks.is_empty() && batch.profiles.is_empty() {
-            return self.check_fence(&batch.slots).await;
+            return self.confirm(&batch.slots).await;
         }
         let is_narrow = batch.rows_only_advance
             && batch.rows.len() >= ADVANCED_ROWS_MIN
@@ -57,12 +54,6 @@ impl LaneConnection {
             return Ok(());
         }
         self.write_mailboxes(batch).await
-    }
-
-    async fn check_fence(&mut self, slots: &[(Slot, Epoch)]) -> Result<(), StoreError> {
-        let ((slots, epochs), (node, incarnation)) = (fence_columns(slots), self.store.writer_columns());
-        let (lane, token) = (self.id.0, self.token);
-        self.ask(CHECK_FENCE, &[&node, &lane, &incarnation, &token, &slots, &epochs]).await.map(drop)
     }
 
     async fn advance_rows(&self, batch: &FoldBatch) -> Result<u64, StoreError> {

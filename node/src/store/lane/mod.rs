@@ -23,7 +23,9 @@ use tertulia_runtime::telemetry::{Recurring, Trouble};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
 use tokio_postgres::{Row, Statement, ToStatement, types::ToSql};
 
-use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, connections::idle::LaneClient, slot_column};
+use super::{
+    PLANNING, REPLY_TIMEOUT, Store, StoreError, column, connections::idle::LaneClient, slot_column, slot_from_column,
+};
 use crate::errors;
 pub use append::{
     AppendBatch, DIRECT, GROUP, NewEvent, WrittenConversation, WrittenKind, WrittenMember, WrittenPoll,
@@ -43,6 +45,11 @@ pub use webhooks::{EndingJob, JobWebhooks};
 /// batch in flight.
 const MAKE: &str = "INSERT INTO lane (node, lane, incarnation, token) VALUES ($1, $2, 0, 0) ON CONFLICT DO NOTHING";
 const OPEN: &str = "SELECT open_lane($1, $2, $3, $4)";
+/// Those of the slots `$3` that are not this owner's at the epochs `$4`. Unlike `check_fence` it locks nothing, so it needs
+/// no write to the WAL.
+const FENCED: &str = "SELECT want.slot FROM unnest($3::int[], $4::bigint[]) AS want (slot, epoch) \
+     WHERE NOT EXISTS (SELECT FROM slot_fence f WHERE f.slot = want.slot AND f.epoch = want.epoch AND f.node = $1 \
+                       AND f.incarnation = $2 AND NOT f.sealed OFFSET 0)";
 
 /// The settings that make Postgres plan each statement once. By default it would replan most of them for every batch,
 /// which takes several times as long as the write, and would scan all slots' fences.
@@ -132,6 +139,11 @@ impl LaneConnection {
         self.token == 0
     }
 
+    /// Whether it has no connection, as after a restart or a fail-over of the store.
+    pub fn is_closed(&self) -> bool {
+        !self.open.as_ref().is_some_and(|open| open.client.get().is_ok_and(|client| !client.is_closed()))
+    }
+
     /// Drops the connection. Writes fail until [`reopen`](Self::reopen).
     pub fn close(&mut self) {
         self.open = None;
@@ -183,6 +195,15 @@ impl LaneConnection {
         let client = self.store.lane_clients.add(client);
         self.open = Some(Open { client, append, messages, fold, notices, others: HashMap::new() });
         Ok(())
+    }
+
+    /// Takes the place of a commit that would write nothing. If it succeeds, no other owner had written to these slots when
+    /// it began, so what the caller remembers of them was current then.
+    async fn confirm(&mut self, slots: &[(Slot, Epoch)]) -> Result<(), StoreError> {
+        let ((slots, epochs), (node, incarnation)) = (fence_columns(slots), self.store.writer_columns());
+        let rows = self.ask(FENCED, &[&node, &incarnation, &slots, &epochs]).await?;
+        let fenced = rows.iter().map(|row| slot_from_column(row.try_get(0)?)).collect::<Result<Vec<_>, _>>()?;
+        if fenced.is_empty() { Ok(()) } else { Err(StoreError::SlotsFenced(fenced)) }
     }
 
     async fn run(

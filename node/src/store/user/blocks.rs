@@ -31,7 +31,7 @@ const PAGE: &str = concat!(
 );
 /// The first [`FIRST_MAX`] users whom each user has blocked. Every app asks for them when it connects.
 pub(in crate::store) const FIRST: &str = of_users!(
-    "ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id AND x.by_user ORDER BY x.other_id LIMIT 501)"
+    "ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user ORDER BY x.other_id LIMIT 501)"
 );
 const FIRST_MAX: u32 = 501;
 /// Whether each watcher may see a user's presence, with an ownership check in the same snapshot. Uses primary keys.

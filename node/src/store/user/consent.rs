@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
-use tertulia_connect::sql;
 use tertulia_shard_map::{DirectPair, ShardMap, UserId};
 use tertulia_wire::{
     client::{ProfileFields, WhoAddsMe},
@@ -22,22 +21,13 @@ use crate::store::{
 
 /// Uses primary keys.
 const WHO_ADDS: &str = of_users!(
-    "(SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = $6) IS TRUE, \
-     (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id)"
+    "(SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $6) IS TRUE, \
+     (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5)"
 );
-/// Whether a user has a message in a direct conversation, also a shadowed one, or the back end has opened it: the opening's
-/// `temp_id` says so. Any node may run it while the store has the slot. Uses the partition's index on (conversation_id,
-/// sender_id, temp_id).
-const ACCEPTED: &str = sql!(
-    "SELECT want.ord, EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), found.* \
-     FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (id, user_id, ord) LEFT JOIN LATERAL (SELECT \
-         EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id AND e.sender_id = want.user_id \
-             AND e.kind IN (@message, @shadowed_message) AND e.seq + 0 > c.deleted_seq OFFSET 0) \
-         OR EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id \
-             AND e.sender_id = '00000000-0000-0000-0000-000000000000' AND starts_with(e.temp_id, chr(2) || 'opened:') \
-             AND e.seq + 0 > c.deleted_seq OFFSET 0) \
-         FROM conversation c WHERE c.slot = $1 AND c.id = want.id LIMIT 1) found ON true"
-);
+/// Any node may run it while the store has the slot.
+const ACCEPTED: &str = "SELECT want.ord, found.* FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (id, user_id, ord) \
+     CROSS JOIN LATERAL (SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0 OFFSET 0), \
+         (SELECT has_accepted($1, c.id, want.user_id, c.deleted_seq) FROM conversation c WHERE c.slot = $1 AND c.id = want.id) OFFSET 0) found";
 
 impl Store {
     /// Where users are public, everybody may add those who have not chosen.

@@ -58,20 +58,20 @@ const CANDIDATES: &str = concat!(
 /// the store has the slot. Conversations without events only record a block, and do not count.
 ///
 /// For a look-up (`$5` is false), any sender of an event counts too, such as a non-member in whose name the back end
-/// has written. That uses the index on `(conversation_id, sender_id, temp_id)`. Where the user is only a follower, or a
-/// viewer of the rooms `$6`, only those senders count.
+/// has written. Where the user is only a follower, or a viewer of the rooms `$6`, only those senders count.
 const CO_MEMBERS: &str = sql!(
     "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
                 ARRAY(SELECT m.user_id FROM @members_ever m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
                       AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) AND own.is_member \
-                      UNION ALL SELECT u FROM unnest($4) u WHERE NOT $5 AND EXISTS (SELECT 1 FROM event e \
-                          WHERE e.slot = $1 AND e.conversation_id = own.conversation_id AND e.sender_id = u OFFSET 0)) AS users \
+                      UNION ALL SELECT senders_among($1, own.conversation_id, ARRAY(SELECT u FROM unnest($4) u WHERE NOT $5 \
+                          AND NOT (own.is_member AND EXISTS (SELECT FROM @members_ever m WHERE m.slot = $1 \
+                                   AND m.conversation_id = own.conversation_id AND m.user_id = u OFFSET 0))))) AS users \
          FROM (SELECT m.conversation_id, NOT @m_is_follower AS is_member FROM @readers m \
                WHERE m.slot = $1 AND m.conversation_id = ANY ($2) AND m.user_id = $3 \
                UNION ALL SELECT room, false FROM unnest($6::uuid[]) room) own \
-         WHERE EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = own.conversation_id OFFSET 0)) s ON true"
+         WHERE EXISTS (SELECT FROM newest_events($1, own.conversation_id, 1) OFFSET 0)) s ON true"
 );
 
 /// A conversation of a user's that others may be in.

@@ -7,7 +7,7 @@ use crate::store::{
 };
 
 /// Uses the primary key.
-const TEXTS: &str = of_users!("(SELECT t.text FROM user_text t WHERE t.slot = $1 AND t.user_id = want.user_id)");
+const TEXTS: &str = of_users!("(SELECT t.text FROM user_text t WHERE t.slot = $1 AND t.user_id = $5)");
 
 impl Store {
     /// The external ids of the users who have one.

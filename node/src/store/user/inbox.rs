@@ -14,8 +14,8 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, connections::look_up::column_of, connections::meter::Query, connections::planned::planned,
-    conversation::record::open, conversation_column, counter, slot_column, user_column,
+    Store, StoreError, connections::keys::Value, connections::look_up::column_of, connections::meter::Query,
+    connections::planned::planned, conversation::record::open, conversation_column, counter, slot_column, user_column,
 };
 
 macro_rules! row_columns {
@@ -27,7 +27,7 @@ macro_rules! row_columns {
 pub(in crate::store) use row_columns;
 
 /// Uses the primary key.
-const ROWS: &str = concat!(
+pub(in crate::store) const ROWS: &str = concat!(
     "SELECT want.ord, ",
     row_columns!(),
     " FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, conversation_id, ord) \
@@ -35,7 +35,7 @@ const ROWS: &str = concat!(
                          AND x.conversation_id = want.conversation_id LIMIT 1) i"
 );
 /// Uses the primary key's prefix (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
-const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.rows \
+pub(in crate::store) const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.rows \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
      CROSS JOIN LATERAL (SELECT max(x.rev) AS rev, count(*) AS rows, \
                           array_agg(x.conversation_id) FILTER (WHERE x.large AND x.left_seq IS NULL) AS large, \
@@ -47,7 +47,7 @@ const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, x.last_at_ms, \
             CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
      FROM inbox x WHERE x.slot = $1 AND x.user_id = $2 AND NOT (x.large AND x.left_seq IS NULL)";
 /// Checks the fence, and reads rows by primary key.
-const PLANNED: &str = concat!(
+pub(in crate::store) const PLANNED: &str = concat!(
     "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), ",
     row_columns!(),
     " FROM (VALUES (1)) one LEFT JOIN (unnest($6::uuid[]) AS want (id) \
@@ -78,19 +78,14 @@ macro_rules! page {
         )
     };
 }
-const SYNC: &str = page!("x.rev > $6 ORDER BY x.rev LIMIT $7");
+pub(in crate::store) const SYNC: &str = page!("x.rev > $6 ORDER BY x.rev LIMIT $7");
 /// Uses the primary key.
 const REV: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
     (SELECT max(x.rev) FROM inbox x WHERE x.slot = $1 AND x.user_id = $5)";
-const INBOX_FROM_TOP: &str = page!("true ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $6");
-const INBOX_BELOW: &str =
+pub(in crate::store) const INBOX_FROM_TOP: &str =
+    page!("true ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $6");
+pub(in crate::store) const INBOX_BELOW: &str =
     page!("(x.last_at_ms, x.conversation_id) < ($6, $7) ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $8");
-
-/// Frequent statements, by name. A test checks their query plans.
-pub const HOT_INBOX_STATEMENTS: [(&str, &str); 4] =
-    [("sync", SYNC), ("planned sync", PLANNED), ("inbox from the top", INBOX_FROM_TOP), ("inbox below", INBOX_BELOW)];
-/// The statements that load mailboxes. A test checks their query plans.
-pub const HOT_LOAD_STATEMENTS: [(&str, &str); 2] = [("rows", ROWS), ("mailboxes", MAILBOXES)];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct InboxKey {
@@ -257,22 +252,21 @@ impl Store {
         limit: u32,
     ) -> Result<InboxPage, StoreError> {
         let is_whole = after == Rev::ZERO;
-        let after = i64::try_from(after.get()).unwrap_or(i64::MAX);
-        let fetch = i64::from(limit) + 1;
-        let (claim, of) = (self.claim(slot, epoch), user_column(user));
-        let params = claim.and(&[&of, &after, &fetch]);
+        let (after, fetch) = (Value::counter(Some(after.get())), Value::counter(Some(u64::from(limit) + 1)));
+        let key = self.key((slot, epoch), &[user.into(), after, fetch]);
         if is_whole {
             let of_primary = async {
+                let (claim, of) = (self.claim(slot, epoch), user_column(user));
                 let found = self.ask_for(Some(user), Query::Sync, REV, &claim.and(&[&of])).await?;
                 let head = found.first().ok_or(StoreError::Unreadable("inbox"))?;
                 if head.try_get(0)? { Ok(rev(head.try_get(1)?)) } else { Err(StoreError::NotOwner) }
             };
             let same = |rows: &[Row], rev: &Rev| inbox_page(rows, limit).ok().filter(|found| found.rev == *rev);
-            if let Some(found) = self.by_standby(Query::Sync, SYNC, &params, of_primary, same).await? {
+            if let Some(found) = self.by_standby((Query::Sync, SYNC), &key, of_primary, same).await? {
                 return Ok(found);
             }
         }
-        inbox_page(&self.ask_for(Some(user), Query::Sync, SYNC, &params).await?, limit)
+        inbox_page(&self.ask_alone(Some(user), (Query::Sync, SYNC), vec![key]).await?[0], limit)
     }
 
     /// The rows of a mailbox below `before`, in order of the newest event, the newest first.

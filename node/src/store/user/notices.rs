@@ -35,7 +35,7 @@ macro_rules! devices {
     };
 }
 const DEVICE_COLUMNS: usize = 9;
-const DEVICES: &str = devices!("", "");
+pub(in crate::store) const DEVICES: &str = devices!("", "");
 /// Checks the fence, and reads notices by the primary key's (slot, user_id).
 const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
@@ -47,7 +47,7 @@ const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 
                            AND f.incarnation = $4) AS owner, i.conversation_id, i.fields \
      FROM (VALUES (1)) one LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.fields IS NOT NULL";
 /// Reads a user's devices together with the [`NoticeFacts`], by primary keys.
-const FACTS: &str = devices!(
+pub(in crate::store) const FACTS: &str = devices!(
     ", a.quiet_from, a.quiet_to, a.utc_offset, a.time_zone, a.previews IS FALSE, i.read_seq, i.last_seq, i.fields, \
        (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
        EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), p.disabled IS TRUE",
@@ -69,9 +69,6 @@ const UNNOTIFIED: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce
        AND i.last_seq > coalesce(n.handled_seq, 0) AND i.last_at_ms > greatest($2, d.since) \
        AND (i.user_id, i.conversation_id) > ($3, $4) \
      ORDER BY i.user_id, i.conversation_id LIMIT $5";
-
-/// The statements that run for every notification. A test checks their query plans.
-pub const HOT_NOTICE_STATEMENTS: [(&str, &str); 2] = [("devices", DEVICES), ("facts", FACTS)];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeviceState {
@@ -286,9 +283,8 @@ impl Store {
         conversation: ConversationId,
         sender: UserId,
     ) -> Result<(NoticeFacts, Vec<StoredDevice>), StoreError> {
-        let (claim, user_id, sender) = (self.claim(slot, epoch), user_column(user), user_column(sender));
-        let (conversation, all) = (conversation_column(conversation), conversation_column(ALL));
-        let rows = self.ask(Query::Notifications, FACTS, &claim.and(&[&user_id, &conversation, &sender, &all])).await?;
+        let key = self.key((slot, epoch), &[user.into(), conversation.into(), sender.into(), ALL.into()]);
+        let rows = self.ask_one((Query::Notifications, FACTS), key).await?;
         let (mut devices, profile) = devices_and_profile(&rows, user)?;
         devices.retain(|device| !device.is_signed_out(&profile.sign_outs));
         let (row, first) = (&rows[0], DEVICE_COLUMNS);

@@ -10,6 +10,7 @@ use crate::store::{
     connections::look_up::column_of,
     connections::meter::Query,
     connections::of_users::{ServedUser, USER_COLUMNS, of_users},
+    conversation::history::{owned, owner},
     conversation::record::open,
     user_column,
 };
@@ -22,13 +23,9 @@ macro_rules! profile_columns {
 pub(in crate::store) use profile_columns;
 
 /// Uses the primary key.
-pub(in crate::store) const PROFILES: &str = of_users!(
-    profile_columns!(),
-    " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = want.user_id"
-);
-/// Uses the primary key.
-const OWNS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                                   AND f.incarnation = $4)";
+pub(in crate::store) const PROFILES: &str =
+    of_users!(profile_columns!(), " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = $5");
+const OWNS: &str = concat!("SELECT ", owner!());
 /// Uses the primary key.
 const LOAD: &str = concat!(
     "SELECT want.ord, p.own_name, ",
@@ -71,9 +68,7 @@ impl Store {
 
     /// [`NotOwner`](StoreError::NotOwner) where the slot is another's, or at another epoch.
     pub async fn check_owner(&self, slot: Slot, epoch: Epoch) -> Result<(), StoreError> {
-        let rows = self.ask(Query::Profiles, OWNS, &self.claim(slot, epoch).and(&[])).await?;
-        let row = rows.first().ok_or(StoreError::Unreadable("fence"))?;
-        if row.try_get(0)? { Ok(()) } else { Err(StoreError::NotOwner) }
+        owned(&self.ask_one((Query::Profiles, OWNS), self.key((slot, epoch), &[])).await?).map(drop)
     }
 
     /// For each user, in order, the profile.

@@ -2,15 +2,36 @@
 //!
 //! An event that changes the count also changes the user's span. Only retention and erasure remove messages without an
 //! event. This node runs both for its slots, and each of their steps discards the counts of its slot.
+//!
+//! Of a long span it also keeps what was [`Counted`], so that a preview reads only the events that have arrived since.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 use parking_lot::Mutex;
-use tertulia_shard_map::{ConversationId, Epoch, Generations, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, Generations, Seq, Slot, UserId};
 use tertulia_wire::cluster::UnreadSpan;
 
 /// The capacity of each generation of the cache.
 const REMEMBERED: usize = 256 * 1024;
+/// The same for long spans. Each sender of mentions counts too.
+const LONG_REMEMBERED: usize = 64 * 1024;
+/// A span of fewer events is quickly counted again.
+const LONG_EVENTS_MIN: u64 = 8;
+
+/// What a user has not read among the events after `read` and up to `last`.
+#[derive(Debug, Clone, Default)]
+pub(in crate::store) struct Counted {
+    pub read: Seq,
+    pub last: Seq,
+    /// The conversation's `emptyings` in the same snapshot.
+    pub emptyings: u64,
+    pub unread: u64,
+    /// `None` if mentions were not looked for.
+    pub mentioned_by: Option<BTreeMap<UserId, u64>>,
+}
 
 /// The counts of one store. Clones share them.
 #[derive(Clone)]
@@ -18,6 +39,7 @@ pub(in crate::store) struct UnreadCounts(Arc<Mutex<State>>);
 
 struct State {
     counts: Generations<(UserId, ConversationId), (AsOf, UnreadSpan, u64)>,
+    long: Generations<(UserId, ConversationId), (Epoch, Counted)>,
     removals: HashMap<Slot, Removals>,
 }
 
@@ -42,7 +64,8 @@ pub(in crate::store) struct Removal {
 
 impl Default for UnreadCounts {
     fn default() -> Self {
-        Self(Arc::new(Mutex::new(State { counts: Generations::new(REMEMBERED), removals: HashMap::new() })))
+        let (counts, long) = (Generations::new(REMEMBERED), Generations::new(LONG_REMEMBERED));
+        Self(Arc::new(Mutex::new(State { counts, long, removals: HashMap::new() })))
     }
 }
 
@@ -62,6 +85,18 @@ impl UnreadCounts {
         // A large group's span has no end, so it stays the same when a message arrives.
         if span.last_seq.is_some() {
             self.0.lock().counts.insert((user, span.conversation), (as_of, span, count));
+        }
+    }
+
+    /// An earlier count at this epoch. The statement that continues it checks that it still holds.
+    pub fn counted(&self, epoch: Epoch, user: UserId, conversation: ConversationId) -> Option<Counted> {
+        self.0.lock().long.get_mut(&(user, conversation)).filter(|it| it.0 == epoch).map(|it| it.1.clone())
+    }
+
+    pub fn keep(&self, epoch: Epoch, user: UserId, conversation: ConversationId, counted: Counted) {
+        if counted.last.get() >= counted.read.get().saturating_add(LONG_EVENTS_MIN) {
+            let weight = 1 + counted.mentioned_by.as_ref().map_or(0, BTreeMap::len);
+            self.0.lock().long.insert_weighed((user, conversation), (epoch, counted), weight);
         }
     }
 

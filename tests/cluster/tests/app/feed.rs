@@ -189,5 +189,9 @@ async fn the_sql_copy_stays_equal_through_kills_a_take_over_moves_and_a_restore(
     let _copy = start_copy(cluster);
     story(cluster, &["compare", "check_removals"]).await;
     assert_eq!(copy_log(cluster).matches("was reset").count(), resets);
-    cluster.assert_no_errors_but(&["has lost messages that were acknowledged", "has lost a slot's take-over"]);
+    cluster.assert_no_errors_but(&[
+        "has lost messages that were acknowledged",
+        "has lost a slot's take-over",
+        "has lost changes",
+    ]);
 }

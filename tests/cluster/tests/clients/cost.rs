@@ -1,7 +1,8 @@
 //! What an app costs the servers, in statements, buffers and bytes. Unlike times, these hold on a busy machine.
 //!
-//! Statements inside functions count. A periodic statement can fall into any one attempt, so the cheapest of a few counts.
+//! A periodic statement can fall into any one attempt, so the cheapest of a few counts.
 
+mod reads;
 mod stage;
 
 use std::{assert_matches, collections::BTreeSet, time::Duration};
@@ -42,11 +43,11 @@ async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSe
     let periodic = stage.periodic_statements().await;
     let (work, answer) = cost(stage, &periodic, &mut app, ["background", "first-start"]).await;
     println!("a first start on {nodes} nodes: {} statements, {} bytes", work.statements, answer["bytes"]);
-    assert!(work.statements <= 70 + 6 * (nodes - 1), "{work:#?}");
+    assert!(work.statements <= 20 + 8 * (nodes - 1), "{work:#?}");
     assert_eq!((&answer["rows"], &answer["badge"]), (&200.into(), &20.into()));
     let (work, _) = cost(stage, &periodic, &mut app, ["background", "foreground"]).await;
     println!("a foreground on {nodes} nodes: {} statements", work.statements);
-    assert!(work.statements <= 5 + 3 * nodes, "{work:#?}");
+    assert!(work.statements <= 4 + 3 * nodes && work.wal_records == 0, "{work:#?}");
     periodic
 }
 
@@ -66,7 +67,7 @@ async fn the_cost_of_opening_an_app_does_not_grow_with_its_number_of_conversatio
             "{}: the first rows in {first_bytes} bytes; a foreground {} statements, {bytes} bytes",
             account.login.name, work.statements
         );
-        assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 8, "{work:#?}");
+        assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 7, "{work:#?}");
     }
     let slow = App::typescript(&stage.cluster, &accounts[1].login).act("first-start slowly");
     assert!(slow["firstBytes"].as_u64().is_some_and(|bytes| bytes <= 25 * KB), "{}", slow["firstBytes"]);
@@ -119,8 +120,8 @@ async fn the_cost_of_a_notification_or_a_list_page_does_not_grow_with_account_si
                 stage.reset().await;
                 let sent = fcm.sent().len();
                 sender.send(login.user, &format!("t{attempt}"), "hello").await;
-                let notification = fcm.wait_for(sent + 1, Duration::from_secs(20)).await.pop().unwrap();
-                notifications.push((stage.work(&periodic).await, notification));
+                fcm.wait_for(sent + 1, Duration::from_secs(20)).await;
+                notifications.push(stage.work(&periodic).await);
                 sleep(Duration::from_millis(500)).await;
                 stage.reset().await;
                 let page = stage
@@ -130,9 +131,11 @@ async fn the_cost_of_a_notification_or_a_list_page_does_not_grow_with_account_si
                 let page = page.unwrap().json();
                 assert_eq!(page["unread_total"], rows / 10 + attempt as i32 + 1);
                 assert_eq!(page["conversations"][1]["last_at_ms"], *rows);
-                pages.push((stage.work(&periodic).await, ()));
+                pages.push(stage.work(&periodic).await);
             }
-            let ((notification, _), (page, ())) = (cheapest(notifications.split_off(1)), cheapest(pages.split_off(1)));
+            // A connection's first read of a slot also reads Postgres's catalog.
+            let [notification, page] =
+                [notifications, pages].map(|it| it.into_iter().skip(1).min_by_key(|it| it.buffers).unwrap());
             let buffers = [notification.buffers, page.buffers];
             println!("{rows} conversations on {nodes} nodes: {buffers:?} buffers for a notification and a page");
             let [of_notification, of_page] = *smallest.get_or_insert(buffers);
@@ -163,7 +166,8 @@ async fn the_first_notification_costs_no_statement_for_each_unread_conversation(
         stage.wait_for_background_work().await;
         works.push(stage.work(&periodic).await);
     }
-    assert!(works[2].statements < works[1].statements + 10, "{works:#?}");
+    let all = |work: &Work| work.statements + work.inner_statements;
+    assert!(all(&works[2]) < all(&works[1]) + 10, "{works:#?}");
 }
 
 #[tokio::test]
@@ -254,6 +258,11 @@ async fn record(stage: &Stage, account: &Account, mut app: App) -> Vec<(&'static
         texts += 1;
         stage.cluster.connect(1, &peer.name).await.send(account.login.user, &format!("t{texts}"), "news").await;
     };
+    // A peer's very first message makes a client ask again for the profile and presence. The benchmark has none.
+    for peer in &peers[16..=18] {
+        write(peer).await;
+        stage.cluster.connect(1, &account.login.name).await.send(peer.user, "answer", "an answer").await;
+    }
     note("a first start", app.act("first-start"));
     note("the background", app.act("background"));
     note("the foreground", app.act("foreground"));

@@ -1,18 +1,16 @@
 //! With the cache on, readers are answered as without it: while people write, edit, react and go, and whatever becomes of Redis.
 
-use std::assert_matches;
-
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_test_support::{
-    Cluster, DEADLINE, Login, Member,
+    Cluster, DEADLINE, Member,
     actor::{Actor, Transport},
     eventually, within,
 };
 use tertulia_wire::{
     ReactionChange,
     client::{
-        Command, DeleteMessage, EditMessage, ErrorCode, Event, HistoryPage, HistoryQuery, MembersChange, ProfileChange,
-        ProfileQuery, ReactToMessage, Reply,
+        Command, DeleteMessage, EditMessage, ErrorCode, Event, HistoryPage, HistoryQuery, MembersChange, ProfileQuery,
+        ReactToMessage, Reply,
     },
 };
 use tokio::{
@@ -28,7 +26,6 @@ async fn cluster(is_cached: bool) -> Cluster {
     Cluster::builder()
         .long_timeouts()
         .set("cache.enabled", is_cached)
-        .set("cache.profiles", true)
         .set("limits.enabled", false)
         .set("auth.api_keys.test", API_KEY_HASH)
         .start()
@@ -96,11 +93,6 @@ async fn names(actor: &mut Actor, users: &[UserId]) -> Vec<(UserId, Option<Strin
         }
         other => panic!("no profiles, but {other:?}"),
     }
-}
-
-async fn set_name(actor: &mut Actor, name: &str) {
-    let change = ProfileChange { name: Some(name.into()), ..ProfileChange::default() };
-    assert_matches!(actor.call(Command::SetProfile(change)).await, Reply::Profile(_));
 }
 
 fn edit(event: &Event, temp_id: &str, content: &str) -> Command {
@@ -271,66 +263,11 @@ async fn a_removed_member_cannot_read_a_cached_history_page() {
 }
 
 #[tokio::test]
-async fn a_stale_cached_profile_never_hides_a_rename_or_a_disabled_flag() {
-    let cluster = cluster(true).await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 2, "bea", Transport::NativeJson).await;
-    let users = [ana.user(), bea.user()];
-    let mut old = Vec::new();
-    for round in 0..5 {
-        set_name(&mut ana, &format!("Ana {round}")).await;
-        for reader in [&mut bea, &mut ana] {
-            for _ in 0..2 {
-                let seen = names(reader, &users).await;
-                let name = seen.iter().find(|(user, _)| *user == users[0]).and_then(|(_, name)| name.as_deref());
-                assert_eq!(name, Some(format!("Ana {round}").as_str()));
-            }
-        }
-        let key = format!("tertulia:profile:{}", users[0]);
-        if round == 0 {
-            old = eventually("the profile to be cached", async || {
-                names(&mut bea, &users).await;
-                bulk(&redis(&cluster, &[b"GET", key.as_bytes()]).await).filter(|value| !value.is_empty())
-            })
-            .await;
-        } else {
-            redis(&cluster, &[b"SET", key.as_bytes(), &old]).await;
-        }
-    }
-    eventually("a profile to come from the cache", async || {
-        names(&mut bea, &users).await;
-        (outcomes(&cluster, "profile", "hit").await > 0.0).then_some(())
-    })
-    .await;
-
-    // As the app sees it, which alone is told.
-    let Login { user, .. } = cluster.login("bea").await;
-    let path = format!("/v1/app/users/{user}");
-    let key = format!("tertulia:profile:{user}");
-    let ask = async |method, body| {
-        let answer = cluster.ask_as(API_KEY, Member::Router(1), method, &path, body).await.expect("the router answers");
-        assert_eq!(answer.status, 200, "{}", answer.body);
-        answer.json()["disabled"].as_bool().expect("it says so")
-    };
-    let enabled = eventually("the profile to be cached", async || {
-        assert!(!ask("GET", None).await);
-        bulk(&redis(&cluster, &[b"GET", key.as_bytes()]).await).filter(|value| !value.is_empty())
-    })
-    .await;
-    assert!(ask("PATCH", Some(r#"{"disabled":true}"#)).await);
-    for _ in 0..5 {
-        redis(&cluster, &[b"SET", key.as_bytes(), &enabled]).await;
-        assert!(ask("GET", None).await);
-    }
-    cluster.assert_no_errors();
-}
-
-#[tokio::test]
 async fn corrupt_or_stale_cached_pages_do_not_affect_responses() {
     let mut stage = Stage::open(true).await;
     let last = stage.say().await;
     let expected = stage.all_see(&last).await;
-    let other = stage.ana.send(stage.bea.user(), "direct", "between us").await;
+    let other = stage.ana.create("other", "between us", &[stage.bea.user()]).await;
     let name = |conversation| format!("tertulia:page:{conversation}:latest:20");
     let ours = name(stage.group);
     // Read until the page is cached, because a write to Redis can time out.

@@ -266,14 +266,13 @@ pub enum AndroidMessages {
 pub struct CacheConfig {
     pub enabled: bool,
     pub pages: bool,
-    pub profiles: bool,
     pub ttl_ms: u64,
     pub bytes_max: usize,
 }
 
 impl Default for CacheConfig {
     fn default() -> Self {
-        Self { enabled: true, pages: true, profiles: false, ttl_ms: 60_000, bytes_max: 128 * 1024 * 1024 }
+        Self { enabled: true, pages: true, ttl_ms: 60_000, bytes_max: 128 * 1024 * 1024 }
     }
 }
 

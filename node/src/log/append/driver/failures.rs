@@ -79,7 +79,7 @@ impl Committer {
         }
     }
 
-    /// Connects as soon as the lane has its first slots. Connecting reads the end of every open slot's log, which with
+    /// Connects without waiting for a command, and looks for lost commits. Connecting reads the end of every open slot's log, which with
     /// a thousand slots would delay the first message by seconds. A failure is ignored: the next commit connects too.
     pub(super) async fn open_ahead(&mut self, control: &mut UnboundedReceiver<Control>, cursors_waiting: &AtomicUsize) {
         if self.lane.reopen().await.is_err() {

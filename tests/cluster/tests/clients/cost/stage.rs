@@ -34,8 +34,12 @@ pub struct Account {
 /// What Postgres has done, without its periodic statements.
 #[derive(Debug)]
 pub struct Work {
+    /// Those that a node has sent.
     pub statements: i64,
+    /// Those that functions have run.
+    pub inner_statements: i64,
     pub buffers: i64,
+    pub wal_records: i64,
     /// How often each statement ran, for the message of a failure.
     pub _each: Vec<(i64, i64, String)>,
 }
@@ -105,12 +109,20 @@ impl Stage {
 
     /// The work since the last reset.
     pub async fn work(&self, periodic: &BTreeSet<i64>) -> Work {
-        let sql = "SELECT queryid, calls, CASE WHEN toplevel THEN shared_blks_hit + shared_blks_read ELSE 0 END, left(query, 100) \
+        let sql = "SELECT queryid, calls, shared_blks_hit + shared_blks_read, left(regexp_replace(query, '^SELECT found.*?slot_fence[^)]*', ''), 100), wal_records, toplevel \
                    FROM pg_stat_statements WHERE query !~ 'pg_stat_statements' ORDER BY calls DESC";
         let rows = self.sql.query(sql, &[]).await.unwrap();
         let own = rows.iter().filter(|row| !periodic.contains(&row.get(0)));
-        let each: Vec<(i64, i64, String)> = own.map(|row| (row.get(1), row.get(2), row.get(3))).collect();
-        Work { statements: each.iter().map(|it| it.0).sum(), buffers: each.iter().map(|it| it.1).sum(), _each: each }
+        let sum = |column, is_sent: bool| {
+            own.clone().filter(|row| row.get::<_, bool>(5) == is_sent).map(|row| row.get::<_, i64>(column)).sum()
+        };
+        Work {
+            statements: sum(1, true),
+            inner_statements: sum(1, false),
+            buffers: sum(2, true),
+            wal_records: sum(4, true),
+            _each: own.clone().map(|row| (row.get(1), row.get(2), row.get(3))).collect(),
+        }
     }
 }
 

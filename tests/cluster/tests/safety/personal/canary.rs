@@ -262,7 +262,7 @@ async fn a_users_data_is_exported_and_erasure_leaves_none_of_it_in_the_cluster()
     let builder = builder.set("webhooks.events", "message.created,user.exported,user.erased,report.resolved");
     let builder = builder.set("moderation.lists.scams.action", "hold").set("moderation.lists.scams.words", "lottery");
     // Neither expiry nor tidying may do the erasure's work.
-    let builder = builder.set("cache.profiles", true).set("cache.ttl_ms", 600_000).set("search.tidy_ms", 600_000);
+    let builder = builder.set("cache.ttl_ms", 600_000).set("search.tidy_ms", 600_000);
     let cluster = builder.set("search.people", true).start().await;
     every_table_is_in_the_manual(&cluster).await;
     for sql in [cluster.sql(1).await, cluster.sql_of_standby(1).await] {
