@@ -13,6 +13,7 @@ use tokio_postgres::Row;
 use super::{
     ExportState,
     names::Names,
+    pictures::HIDDEN,
     settings::Written,
     start::{Start, Starts},
 };
@@ -58,6 +59,7 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
     if so_far.written.conversation != Some(of) {
         so_far.written = Written::at(start);
         so_far.left_out.add("invitations", start.settings_now.invitations.len() as u64);
+        so_far.left_out.add(HIDDEN, start.has_hidden_picture.into());
         lines = start.lines(names);
     }
     if seq(row, 8)? > start.seq {
@@ -144,7 +146,7 @@ fn own(
         | EventKind::Left
         | EventKind::RoleChanged
         | EventKind::Updated => {
-            return change(kind, it, start, names, &mut so_far.written);
+            return change(kind, it, start, names, so_far);
         }
         EventKind::Later(_) if kind.behind_shadow().is_some() => {
             so_far.left_out.add("shadowed events", 1);
@@ -161,9 +163,10 @@ fn change(
     it: Event<'_>,
     start: &Start,
     names: &mut Names,
-    written: &mut Written,
+    ExportState { written, pictures, .. }: &mut ExportState,
 ) -> anyhow::Result<Vec<Line>> {
-    let GroupBody { name, members, settings, changed, replacement, first_seq, .. } = decode_group(it.body)?;
+    let GroupBody { name, members, mut settings, changed, replacement, first_seq, .. } = decode_group(it.body)?;
+    settings.change(|it| _ = pictures.hide_in(it));
     let Event { conversation, id, sender, at, on_behalf, keeps_unread, .. } = it.clone();
     let new_name = written.rename(name.clone());
     let first_settings = match kind {

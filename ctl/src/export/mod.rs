@@ -8,6 +8,7 @@ mod left_out;
 mod members;
 mod names;
 mod people;
+mod pictures;
 mod settings;
 mod start;
 
@@ -21,7 +22,7 @@ use tertulia_wire::cluster::START_ID_PREFIX;
 use tokio::time::sleep;
 use tokio_postgres::Row;
 
-use self::{left_out::LeftOut, names::Names, settings::Written, start::Starts};
+use self::{left_out::LeftOut, names::Names, pictures::Pictures, settings::Written, start::Starts};
 use crate::{
     lines::{Line, VERSION},
     membership::with_nodes,
@@ -90,7 +91,7 @@ impl Part {
         let mut lines = Vec::with_capacity(rows.len());
         for row in rows {
             match self {
-                Self::Users => lines.push(people::user(row, names, &mut so_far.left_out)?),
+                Self::Users => lines.push(people::user(row, names, so_far)?),
                 Self::Events => lines.extend(events::lines(row, starts, names, so_far)?),
                 Self::Marks => lines.extend(people::mark(row, names)?),
                 Self::Blocks => lines.push(people::block(row, names)?),
@@ -105,6 +106,7 @@ impl Part {
 struct ExportState {
     written: Written,
     left_out: LeftOut,
+    pictures: Pictures,
 }
 
 #[derive(Default)]
@@ -122,7 +124,8 @@ pub async fn run(config: &Config, args: &ExportArgs) -> anyhow::Result<()> {
         if let Some(slot) = slots.iter().find(|slot| cluster.map.get(**slot).is_none()) {
             bail!("the cluster has no slot {slot}");
         }
-        let (mut exporter, mut progress) = (Exporter::default(), Progress::new());
+        let so_far = ExportState { pictures: Pictures::new(config), ..ExportState::default() };
+        let (mut exporter, mut progress) = (Exporter { so_far, ..Exporter::default() }, Progress::new());
         let mut flow = exporter.write(&[Line::Format { version: VERSION }])?;
         for (done, &slot) in slots.iter().enumerate() {
             if flow.is_break() {
@@ -181,7 +184,7 @@ impl Exporter {
                     break;
                 }
                 if matches!(part, Part::Events) {
-                    starts.look_up(snapshot, &rows, &self.names).await?;
+                    starts.look_up(snapshot, &rows, &self.names, &self.so_far.pictures).await?;
                 }
                 // The first pass only collects the user and message names that the page needs.
                 self.names.begin_page();

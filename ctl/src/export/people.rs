@@ -7,7 +7,7 @@ use tertulia_wire::{
 };
 use tokio_postgres::Row;
 
-use super::{left_out::LeftOut, names::Names};
+use super::{ExportState, names::Names, pictures::HIDDEN};
 use crate::{
     lines::{BlockLine, Id, Line, MarkLine, UserLine, UserSanction, time::Time},
     verify::store::{self, conversation, event},
@@ -30,14 +30,15 @@ pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN
      WHERE m.blocks_peer ORDER BY m.conversation_id, m.user_id";
 
 /// A user's line. Fields with default values are omitted.
-pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Result<Line> {
+pub(super) fn user(row: &Row, names: &mut Names, so_far: &mut ExportState) -> anyhow::Result<Line> {
+    let ExportState { left_out, pictures, .. } = so_far;
     let fields = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
     let who_adds_me = Some(fields.who_adds_me).filter(|who| fields.chose_who_adds || *who != WhoAddsMe::Everybody);
     let ProfileFields {
         who_adds_me: _,
         chose_who_adds: _,
         chose_name: _,
-        avatar_from_app: _,
+        avatar_from_app,
         custom,
         sign_outs,
         sanctions,
@@ -52,12 +53,14 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
     } = fields;
     left_out.add("users' lists of signed-out tokens", u64::from(!sign_outs.is_empty()));
     left_out.add("grants for rooms", grants.all().len() as u64);
+    let mut avatar_url: Option<String> = row.try_get(3)?;
+    left_out.add(HIDDEN, avatar_url.take_if(|url| pictures.hides(url, avatar_from_app)).is_some().into());
     let (name, is_own): (Option<String>, bool) = (row.try_get(1)?, row.try_get(2)?);
     Ok(Line::User(UserLine {
         id: names.user(store::user(row, 0)?),
         name_from_token: (name.is_some() && !is_own).then_some(true),
         name,
-        avatar_url: row.try_get(3)?,
+        avatar_url,
         shares_presence: Some(row.try_get(4)?).filter(|shares: &bool| !shares),
         who_adds_me,
         disabled: row.try_get::<_, bool>(5)?.then_some(true),

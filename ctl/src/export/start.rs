@@ -18,7 +18,7 @@ use tertulia_wire::{
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{members, names::Names, of_slot, settings::difference};
+use super::{members, names::Names, of_slot, pictures::Pictures, settings::difference};
 use crate::{
     import::APP,
     lines::{
@@ -59,6 +59,7 @@ pub struct Start {
     pub pair: Vec<UserId>,
     pub name: Option<String>,
     pub settings_now: ConversationSettings,
+    pub has_hidden_picture: bool,
     /// The settings that no later event changes.
     pub settings: SettingsChange,
     creator: UserId,
@@ -78,7 +79,13 @@ impl Starts {
         self.0.get(&id).with_context(|| format!("conversation {id} has no row"))
     }
 
-    pub async fn look_up(&mut self, snapshot: &Snapshot<'_>, events: &[Row], names: &Names) -> anyhow::Result<()> {
+    pub async fn look_up(
+        &mut self,
+        snapshot: &Snapshot<'_>,
+        events: &[Row],
+        names: &Names,
+        pictures: &Pictures,
+    ) -> anyhow::Result<()> {
         let mut wanted = events.iter().map(|row| conversation(row, 0)).collect::<anyhow::Result<BTreeSet<_>>>()?;
         self.0.retain(|id, _| wanted.remove(id));
         let ids: Vec<Uuid> = wanted.iter().map(|id| uuid(id.to_bytes())).collect();
@@ -90,6 +97,8 @@ impl Starts {
         }
         for row in snapshot.client.query(&of_slot(CONVERSATIONS, snapshot.slot), &[&ids]).await? {
             let (id, floor, last) = (conversation(&row, 0)?, seq(&row, 6)?, seq(&row, 7)?);
+            let mut settings_now = Open::<ConversationSettings>::from_bytes(row.try_get(5)?)?.value();
+            let has_hidden_picture = pictures.hide_in(&mut settings_now);
             let mut start = Start {
                 id,
                 seq: Seq::ZERO,
@@ -99,7 +108,8 @@ impl Starts {
                     .map(|user| UserId::from_bytes(user.into_bytes()))
                     .collect(),
                 name: row.try_get(2)?,
-                settings_now: Open::<ConversationSettings>::from_bytes(row.try_get(5)?)?.value(),
+                settings_now,
+                has_hidden_picture,
                 settings: SettingsChange::default(),
                 creator: user(&row, 3)?,
                 at: Time::of_ms(row.try_get(4)?),

@@ -3,11 +3,15 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde_json::{Value, json};
-use tertulia_test_support::{Cluster, Member, becomes};
+use tertulia_test_support::{
+    Cluster, Member,
+    actor::{Actor, Transport},
+    becomes,
+};
 
 use super::{assert_sound, count, export, import, small, succeed};
 use crate::{
-    fixtures::commands::{HOUR_MS, now_ms},
+    fixtures::commands::{HOUR_MS, command, now_ms, set},
     messaging::cache::{API_KEY, API_KEY_HASH},
 };
 
@@ -128,4 +132,23 @@ async fn an_export_includes_each_features_data_or_reports_it_as_left_out() {
         assert_eq!(sanctions["sanctions"][0]["active"], true);
         assert_sound(cluster).await;
     }
+}
+
+#[tokio::test]
+async fn an_export_leaves_out_the_users_pictures_that_routers_hide() {
+    let cluster = small().set("auth.api_keys.test", API_KEY_HASH).start().await;
+    for (name, host) in [("ana", "example.com"), ("eve", "example.org")] {
+        let mut user = Actor::connect(&cluster, 1, name, Transport::NativeJson).await;
+        user.call(command("profile:set", &json!({ "avatar_url": format!("https://{host}/user.png") }))).await;
+        let group = user.create("g", "group", &[]).await.conversation_id;
+        user.make(set(group, json!({ "picture_url": format!("https://{host}/group.png") }))).await;
+    }
+    let of_app = json!({ "avatar_url": "https://example.org/app.png" }).to_string();
+    cluster.ask_as(API_KEY, Member::Router(1), "PATCH", "/v1/app/users/bea", Some(&of_app)).await.unwrap();
+
+    let output = cluster.ctl(&["export", "--set=profiles.picture_hosts=example.com"]);
+    let [lines, said] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    let exported = ["com/user", "com/group", "org/app", "org/user", "org/group"].map(|it| lines.contains(it));
+    assert_eq!(exported, [true, true, true, false, false], "{lines}");
+    assert!(said.contains("left out: pictures on hosts that are not listed: 2\n"), "{said}");
 }
