@@ -164,7 +164,7 @@ CREATE OR REPLACE FUNCTION erase_evidence(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     place := 'report';
-    PERFORM release_reported_files(p_slot, r.id, r.messages, p_now)
+    PERFORM release_copied_files(p_slot, r.id, r.messages, p_now)
         FROM report r WHERE r.slot = p_slot AND r.conversation_id = ANY (p_conversations) AND cardinality(r.messages) > 0;
     UPDATE report r SET authors = '{}', messages = '{}', particulars = CASE WHEN r.kind = 'held' THEN r.particulars END
         WHERE r.slot = p_slot AND r.conversation_id = ANY (p_conversations)

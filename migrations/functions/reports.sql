@@ -64,12 +64,12 @@ BEGIN
     $q$, p_slot) USING p_now, p_again, p_limit;
 END $$;
 
--- A report is about to lose these copies of messages. A file of theirs goes unless another message names it.
-CREATE OR REPLACE FUNCTION release_reported_files(p_slot integer, p_report uuid, p_copies bytea[], p_now bigint) RETURNS void
+-- A report or a schedule is about to lose these copies of messages. A file of theirs goes unless another message names it.
+CREATE OR REPLACE FUNCTION release_copied_files(p_slot integer, p_holder uuid, p_copies bytea[], p_now bigint) RETURNS void
 LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO expiry (slot, conversation_id, kind, file, due_at_ms)
-        SELECT DISTINCT p_slot, p_report, @released_file, file, p_now FROM unnest(p_copies) AS copy, files_named(copy) AS file
+        SELECT DISTINCT p_slot, p_holder, @released_file, file, p_now FROM unnest(p_copies) AS copy, files_named(copy) AS file
         ON CONFLICT DO NOTHING;
 END $$;
 
@@ -102,7 +102,7 @@ BEGIN
     r.due_at_ms := CASE WHEN r.is_pending OR r.untold <> 0 THEN CASE WHEN r.due_at_ms = p_again THEN p_next ELSE least(r.due_at_ms, p_next) END
                         WHEN r.authors IS NOT NULL AND r.evidence_until_ms > p_now THEN r.evidence_until_ms END;
     IF NOT r.is_pending AND r.evidence_until_ms <= p_now THEN
-        PERFORM release_reported_files(p_slot, p_id, r.messages || r.particulars, p_now);
+        PERFORM release_copied_files(p_slot, p_id, r.messages || r.particulars, p_now);
     END IF;
     EXECUTE format($q$
         UPDATE report SET untold = ($1).untold, removed = ($1).removed, at_conversation = ($1).at_conversation,
@@ -157,7 +157,7 @@ DECLARE
     besides bigint;
 BEGIN
     -- The erasure itself deletes the user's own files.
-    PERFORM release_reported_files(p_slot, r.id, array_agg(m.message), (extract(epoch FROM now()) * 1000)::bigint)
+    PERFORM release_copied_files(p_slot, r.id, array_agg(m.message), (extract(epoch FROM now()) * 1000)::bigint)
         FROM report r, unnest(r.authors, r.messages) AS m (author, message)
         WHERE r.slot = p_slot AND r.subject_id = p_user AND m.author <> p_user GROUP BY r.id;
     -- Reports about the user lose all their text, and the user's held messages are never sent.

@@ -28,6 +28,7 @@ BEGIN
     IF chosen IS NULL OR others.bytes + length(p_body) > p_bytes THEN
         RETURN 'full';
     END IF;
+    PERFORM release_copied_files(p_slot, p_conversation, ARRAY[old.body], p_now);
     INSERT INTO schedule VALUES (p_slot, p_user, chosen, 'waiting', p_conversation, p_temp_id, p_peer, p_thread, p_mentions_all,
                                  p_body, p_hash, p_at, p_at, p_now, NULL)
         ON CONFLICT (slot, user_id, place) DO UPDATE SET
@@ -71,6 +72,7 @@ BEGIN
     ELSIF old.state IN ('sending', 'sent') THEN
         RETURN 'over';
     END IF;
+    PERFORM release_copied_files(p_slot, p_conversation, ARRAY[old.body], p_now);
     EXECUTE format($q$UPDATE schedule SET state = 'cancelled', body = NULL, due_at_ms = NULL, changed_at_ms = $3
                       WHERE slot = %1$s AND user_id = $1 AND place = $2$q$, p_slot) USING p_user, old.place, p_now;
     RETURN 'done';

@@ -115,6 +115,7 @@ impl AsApp {
         };
         let has_files = match &command {
             Command::Send(message) => !message.attachments.is_empty(),
+            Command::Edit(edit) => !edit.attachments.is_empty(),
             Command::SetSchedule(it) => !it.message.attachments.is_empty(),
             _ => false,
         };

@@ -1,6 +1,6 @@
 //! Files that no message has: their deletion, and what becomes of a message that names one afterwards.
 
-use std::fs;
+use std::{assert_matches, fs};
 
 use serde_json::{Value, json};
 use tertulia_client::{DecryptState, FilePart, MessageStatus, NewFile, SendMessage, Stage};
@@ -9,7 +9,7 @@ use tertulia_test_support::{
     actor::{Actor, Transport},
     becomes, eventually, terminal,
 };
-use tertulia_wire::client::ErrorCode;
+use tertulia_wire::client::{ErrorCode, Reply};
 
 use super::retention::{curl, link, upload};
 use crate::{
@@ -19,7 +19,7 @@ use crate::{
         trust::{PHOTO, event, photo},
     },
     fixtures::{
-        commands::{once, send},
+        commands::{about, command, now_ms, once, send},
         tables::tables_with,
     },
     messaging::cache::{API_KEY, API_KEY_HASH},
@@ -95,8 +95,33 @@ async fn a_users_unsent_upload_goes_after_a_week_and_the_back_ends_only_by_the_o
     let path = format!("/v1/app/conversations/{notes}/messages");
     let (status, problem) = post(&cluster, API_KEY, &path, json!({ "temp_id": "t", "attachments": [of_app] })).await;
     assert!(status == 422 && problem["detail"].as_str().unwrap().contains("deleted"), "{problem}");
+    let notice = post(&cluster, API_KEY, &path, json!({ "temp_id": "n", "content": "a notice" })).await.1;
+    let path = format!("{path}/{}", notice["message"]["id"].as_str().unwrap());
+    let edit = json!({ "temp_id": "e", "attachments": [of_app] }).to_string();
+    let refusal = cluster.ask_as(API_KEY, Member::Router(1), "PUT", &path, Some(&edit)).await.unwrap();
+    assert!(refusal.status == 422 && refusal.body.contains("deleted"), "{}", refusal.body);
     assert!(curl(&[&link(&cluster, &sent, 0).await]));
     cluster.ctl_ok(&["verify"]);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_scheduled_messages_file_goes_when_it_is_replaced_or_cancelled() {
+    let cluster = cluster().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let notes = ana.send(ana.user(), "n", "notes").await.conversation_id;
+    let schedule = |temp_id: &str, files: Value| {
+        let message = json!({ "conversation_id": notes, "temp_id": temp_id, "content": "later", "attachments": files });
+        command("schedule:set", &json!({ "send_at_ms": now_ms() + 3_600_000, "message": message }))
+    };
+    for temp_id in ["replaced", "cancelled"] {
+        assert_matches!(ana.call(schedule(temp_id, json!([upload(&cluster).await]))).await, Reply::Ok);
+    }
+    pass_days(&cluster, 7).await;
+
+    assert_matches!(ana.call(schedule("replaced", json!([]))).await, Reply::Ok);
+    assert_matches!(ana.call(about("schedule:cancel", notes, json!({ "temp_id": "cancelled" }))).await, Reply::Ok);
+    becomes("both files to go", 0, async || unused(&cluster, &[]).len()).await;
     cluster.assert_no_errors();
 }
 
