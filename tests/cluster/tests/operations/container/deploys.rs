@@ -48,8 +48,10 @@ async fn a_start_after_a_crash_or_a_stop_loses_nothing_and_resets_client_sync() 
         } else {
             assert!(old.terminate().await.success())
         }
-        old = Container::start(&servers, &[]);
-        traffic.switch_to(&old).await;
+        // The old one keeps its port until the switch. Another test's container could take it, and acknowledge this traffic.
+        let new = Container::start(&servers, &[]);
+        traffic.switch_to(&new).await;
+        old = new;
         assert!(is_reset(&old, rev).await);
     }
     traffic.check(&old).await;
