@@ -103,7 +103,8 @@ async function run(t, writes) {
     app.client.show(app.with(other));
     await shows(app, other, [...expected, "after the restart", "and back"]);
   }
-  const uses = stage.direct(ana, bea).events.map((it) => `${it.key_version} ${parseInt(it.nonce)}`);
+  const messages = stage.direct(ana, bea).events.filter((it) => it.kind === "message");
+  const uses = messages.map((it) => `${it.key_version} ${parseInt(it.nonce)}`);
   assert.equal(new Set(uses).size, uses.length, "no step of a ratchet was used twice");
   return isKilled;
 }

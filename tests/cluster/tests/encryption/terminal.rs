@@ -144,9 +144,10 @@ async fn cli_commands_encrypt_verify_safety_numbers_and_restore_a_backup() {
     // The next send also sends the waiting message.
     let sent = run(script(&cluster, "ana", &["send", "--encrypt", "--to", "bruno", "canary-in-the-dark, two"])).await;
     assert_eq!(sent.status.code(), Some(0), "{}", String::from_utf8_lossy(&sent.stderr));
+    let messages = |lines: Vec<Value>| Vec::from_iter(lines.into_iter().filter(|line| line["kind"] == "message"));
     let tail = ["tail", "--json", "--conversation", "ana"];
     eventually("bruno to read it", async || {
-        let tailed = json(script(&cluster, "bruno", &tail)).await;
+        let tailed = messages(json(script(&cluster, "bruno", &tail)).await);
         let is_read = |line: &Value| line["decrypt_state"] == "decrypted";
         (tailed.len() == 2 && tailed.iter().all(is_read)).then_some(())
     })
@@ -171,7 +172,7 @@ async fn cli_commands_encrypt_verify_safety_numbers_and_restore_a_backup() {
     assert_eq!(restored[0]["keys"], 1);
     let tail = ["tail", "--json", "--conversation", "bruno"];
     eventually("the tablet to read the past", async || {
-        let tailed = json(script_of_device(&cluster, "ana", "tablet", &tail)).await;
+        let tailed = messages(json(script_of_device(&cluster, "ana", "tablet", &tail)).await);
         (tailed.len() == 2 && tailed[0]["content"] == "canary-in-the-dark, one").then_some(())
     })
     .await;
@@ -186,7 +187,7 @@ async fn cli_commands_encrypt_verify_safety_numbers_and_restore_a_backup() {
     let mut following = follow.stdout(File::create(&printed).unwrap()).spawn().unwrap();
     let is_printed = |what: &str| {
         let printed = fs::read_to_string(&printed).unwrap();
-        printed.lines().any(|line| line.contains(r#""seq":3,"#) && line.contains(what)).then_some(())
+        printed.lines().any(|line| line.contains(r#""seq":4,"#) && line.contains(what)).then_some(())
     };
     let key_missing = r#""decrypt_state":"key_missing""#;
     eventually_within("the message without its text", LONG, async || is_printed(key_missing)).await;

@@ -4,7 +4,10 @@ use std::{collections::BTreeSet, time::Duration};
 
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
-    Client, Cluster, Member, Receiver, RedisServers, client::message, eventually, eventually_within,
+    Client, Cluster, Member, Receiver, RedisServers,
+    actor::{Actor, Transport},
+    client::message,
+    eventually, eventually_within,
 };
 use tertulia_wire::client::ErrorCode;
 
@@ -66,7 +69,12 @@ impl Stage {
         self.receiver.wait_for("message.created", &ids, AFTER_RETRIES).await;
 
         let user = client.user().to_string();
-        let conversation = client.sync(None).await.0[0].conversation_id;
+        // Only a group's pages are cached.
+        let conversation = Actor::connect(&self.cluster, 1, name, Transport::NativeJson)
+            .await
+            .create("g", "group", &[])
+            .await
+            .conversation_id;
         let has = |start: &str| self.redis.keys().iter().any(|key| key.starts_with(start));
         eventually("a cached page", async || {
             client.history(conversation).await;
