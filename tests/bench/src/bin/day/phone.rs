@@ -172,8 +172,11 @@ impl Phone {
             Action::Send { to, text } => self.app.send(to, tally.message(due), text),
             Action::React => {
                 let number = tally.next_number();
-                if !self.app.react(&tally.temp_id(number), EMOJIS[number % EMOJIS.len()]) {
-                    tally.counts.skipped += 1;
+                // An app that has no message to react to opens a chat instead.
+                if !self.app.react(&tally.temp_id(number), EMOJIS[number % EMOJIS.len()])
+                    && let Some(peer) = self.app.next_chat(number)
+                {
+                    self.app.open(peer);
                 }
             }
             Action::Foreground | Action::Background | Action::FirstStart => {}
