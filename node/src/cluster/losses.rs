@@ -68,6 +68,11 @@ pub fn may_have_taken(revs_from: Rev, event: EventId) -> bool {
     (lost_at_ms.saturating_sub(DEEPEST_LOSS.as_millis())..lost_at_ms + CLOCK_SKEW.as_millis()).contains(&event_ms)
 }
 
+/// Whether the last loss was within the past hour.
+pub fn is_recent(revs_from: Rev, now_ms: i64) -> bool {
+    Duration::from_millis(now_ms.unsigned_abs().saturating_sub(revs_from.get() / 1_000)) < REPORTED_FOR
+}
+
 /// Records losses in the map until `stop`.
 pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyhow::Result<()> {
     loop {

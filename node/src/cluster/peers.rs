@@ -14,7 +14,7 @@ use tertulia_runtime::{
     clock::unix_ms,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
 };
-use tertulia_shard_map::{ConversationId, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
     client::WhoAddsMe,
@@ -95,9 +95,9 @@ impl Peers {
         self.history(HistoryRead { conversation, reader: Reader::App, range, limit: 1 }).await?.pop()
     }
 
-    /// The end of a conversation's log, and its newest event unless that has expired. `None` if its owner does not answer.
-    pub async fn log_end(&self, conversation: ConversationId) -> Option<(Seq, Option<EventRecord>)> {
-        let read = HistoryRead { conversation, reader: Reader::App, range: HistoryRange::Latest, limit: 1 };
+    /// The last seq that the reader may see, and its event unless that has expired. `None` if the owner does not answer.
+    pub async fn log_end(&self, conversation: ConversationId, reader: Reader) -> Option<(Seq, Option<EventRecord>)> {
+        let read = HistoryRead { conversation, reader, range: HistoryRange::Latest, limit: 1 };
         match self.data(self.owner(conversation)?)?.ask(read, CallOptions::within(HISTORY_DEADLINE)).await {
             Ok(mut page) => Some((page.last_seq, page.events.pop())),
             Err(CallError::Refused(Refusal::NotFound)) => Some((Seq::ZERO, None)),
@@ -145,14 +145,24 @@ impl Peers {
         for user in append.mentioned_in_group() {
             let team_of = |user| people.iter().find(|it| it.named == user)?.team.as_deref().filter(|it| !it.is_empty());
             let are_teammates = team_of(user).is_some() && team_of(user) == team_of(append.sender);
-            let who = self.who_adds(user, append.sender).await?;
-            if !(who == WhoAddsMe::Everybody || who == WhoAddsMe::Contacts && are_teammates) {
+            let is_willing = match self.who_adds(user, append.sender).await? {
+                WhoAddsMe::Everybody => true,
+                WhoAddsMe::Contacts => are_teammates || self.has_accepted(user, append.sender).await?,
+                WhoAddsMe::Nobody => false,
+            };
+            if !is_willing {
                 append.facts.change(|facts| facts.unwilling.extend((user != append.sender).then_some(user)));
             }
         }
         append.facts.change(|facts| facts.people = Some(people.clone()));
         let appended = self.ask_within(APPEND_DEADLINE, slot, append).await?;
         self.recheck_grants(conversation, people).await.map(|()| appended)
+    }
+
+    async fn has_accepted(&self, user: UserId, other: UserId) -> Result<bool, Refusal> {
+        let conversation = DirectPair::new(user, other).conversation_id();
+        let slot = |map: &ShardMap| map.slot_of_conversation(conversation);
+        self.ask_within(HISTORY_DEADLINE, slot, call::HasWritten { conversation, user }).await
     }
 
     /// Rereads the profiles of the people that were `sent` to a room, and sends them again if they have changed.

@@ -210,14 +210,23 @@ fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     rewound(row, end, MessageNo::new(messages.saturating_sub(u64::from(event.counts_as_message))))
 }
 
-/// The row once it is known that its log ends earlier, with `newest` or without any event. If nothing is left that the user has
-/// seen, the row [is empty](is_empty).
-pub fn after_loss(row: &InboxRow, newest: Option<&EventRecord>) -> InboxRow {
-    match newest.filter(|event| event.seq >= row.joined_seq) {
-        Some(event) => InboxRow {
-            last_event_id: event.id,
-            last_at_ms: event.created_at_ms.min(row.last_at_ms),
-            ..rewound(row, event.seq, event.message_no)
+/// What a user still has of a conversation whose store has lost commits.
+pub struct Remains {
+    /// The newest event that the user may see.
+    pub newest: EventRecord,
+    /// `None` if the user is no longer a member.
+    pub joined_seq: Option<Seq>,
+}
+
+/// The row at the present end of its log. If nothing remains, it [is empty](is_empty).
+pub fn after_loss(row: &InboxRow, remains: Option<&Remains>) -> InboxRow {
+    match remains {
+        Some(Remains { newest, joined_seq }) => InboxRow {
+            joined_seq: row.joined_seq.min(joined_seq.unwrap_or(newest.seq)),
+            left_seq: joined_seq.is_none().then_some(newest.seq),
+            last_event_id: newest.id,
+            last_at_ms: newest.created_at_ms.min(row.last_at_ms),
+            ..rewound(row, newest.seq, newest.message_no)
         },
         None => InboxRow {
             // A direct conversation begins again with any message, and a group only when the user joins it.

@@ -107,7 +107,8 @@ async fn page(
 ) -> Result<InboxPage, Refusal> {
     for _ in 0..REWINDS_MAX {
         let page = stored_page(shared, (slot, serving), user, order, limit).await?;
-        let ahead = rows_ahead(shared, page.rows.iter().map(|it| &it.row).chain(&page.large).collect()).await?;
+        let rows = page.rows.iter().map(|it| &it.row).chain(&page.large).collect();
+        let ahead = rows_ahead(shared, (serving.store, user), rows).await?;
         if ahead.is_empty() {
             return Ok(page);
         }

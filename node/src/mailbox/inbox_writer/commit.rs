@@ -111,15 +111,17 @@ impl InboxWriter {
     }
 
     /// Whether committed rows are missing, as after a fail-over to a lagging standby. A store loses its newest commits, so
-    /// the last row that was written in each slot tells. If so, it reports the loss and closes all slots.
+    /// the last row that was written in each slot tells. If so, it reports and closes those slots.
     async fn has_lost(&mut self) -> Result<bool, StoreError> {
         let mailboxes = Vec::from_iter(self.last_written.iter().map(|(slot, (user, _))| (*slot, *user)));
         let heads = self.lane.store().load_mailboxes(&mailboxes).await?;
-        let lost = mailboxes.iter().zip(heads).find(|((slot, _), head)| self.last_written[slot].1 > head.rev);
-        let Some((&(slot, _), _)) = lost else { return Ok(false) };
+        let lost = mailboxes.iter().zip(heads).filter(|((slot, _), head)| self.last_written[slot].1 > head.rev);
+        let lost = Vec::from_iter(lost.map(|(&(slot, _), _)| slot));
+        let Some(slot) = lost.first() else { return Ok(false) };
         tracing::error!(store = %self.lane.store_id(), %slot, "the store has lost changes of conversation lists; check whether a lagging standby was promoted or a backup restored");
-        self.losses.found(slot, self.slots[&slot]);
-        for slot in Vec::from_iter(self.slots.keys().copied()) {
+        // A report counts only while its slot has that epoch, so each slot is reported.
+        for slot in lost {
+            self.losses.found(slot, self.slots[&slot]);
             self.forget_slot(slot);
         }
         Ok(true)

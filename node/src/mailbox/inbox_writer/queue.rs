@@ -8,7 +8,7 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ConversationId, Epoch, EventId, SessionId, Slot, UserId};
 use tertulia_wire::{
-    EventRecord, SignIn,
+    SignIn,
     cluster::{
         CallReply, DeliverStanding, Few, GrantChange, ImportProfile, Keep, Membership, MergedProfile, Refusal,
         SetProfile,
@@ -25,7 +25,7 @@ use super::{
     super::{
         RETRY_AFTER_MS,
         delivery::{Budget, Ticket},
-        fold::EventFacts,
+        fold::{EventFacts, Remains},
     },
     index::PageOrder,
     memory::Memory,
@@ -188,8 +188,7 @@ pub struct Rewind {
     pub conversation: ConversationId,
     /// The row's newest event when the log was asked. If the row has another by now, it has gone back by itself.
     pub lost: EventId,
-    /// The log's newest event, if it has any.
-    pub newest: Option<EventRecord>,
+    pub remains: Option<Remains>,
 }
 
 #[derive(Clone)]

@@ -1,14 +1,22 @@
 //! Stores that lose their last commits, as when a lagging standby takes over. All clients lose the same messages, and
 //! keep chatting.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
+use serde_json::json;
 use tertulia_client::ConversationId;
 use tertulia_shard_map::{DirectPair, Rev};
-use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_test_support::{
+    Cluster, Member,
+    actor::{Actor, Transport},
+    becomes, eventually,
+};
 use tokio::time::sleep;
 
-use crate::fixtures::phone::Phone;
+use crate::fixtures::{
+    commands::{once, send},
+    phone::Phone,
+};
 
 const BEFORE: [&str; 2] = ["hello", "how are you?"];
 pub const LOST: [&str; 3] = ["lost 1", "lost 2", "lost 3"];
@@ -63,43 +71,64 @@ async fn a_loss_is_noticed_while_nobody_writes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_list_that_has_outlived_its_logs_shows_only_what_they_still_have() {
-    let (cluster, node) = (Cluster::builder().nodes(1).routers(1).stores(1).slots(4).start().await, Member::Node(1));
-    let (mut ana, bruno) = (cluster.connect(1, "ana").await, cluster.connect(1, "bruno").await);
-    let mut carla = cluster.connect(1, "carla").await;
-    let kept = ana.send(bruno.user(), "1", "kept").await;
-    let copy = cluster.copy_stores().await;
-    ana.send(bruno.user(), "2", "lost").await;
-    let first = carla.send(bruno.user(), "1", "lost with its conversation").await;
-    let listed = async |name| {
-        let page = cluster.connect(1, name).await.sync_page(None, None).await;
-        let rows = page.conversations.iter().map(|row| (row.conversation_id, row.last_seq.get(), row.unread));
-        (BTreeSet::from_iter(rows), page.unread_total)
+    let (cluster, node) = (Cluster::builder().nodes(1).routers(1).stores(2).slots(8).start().await, Member::Node(1));
+    let (bruno, mut ana) =
+        (cluster.login("bruno").await.user, Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await);
+    let write =
+        async |name: String, temp_id| cluster.connect(1, &name).await.send(bruno, temp_id, "hi").await.conversation_id;
+    let members = |kind, group| once(kind, group, json!({ "user_ids": [bruno] }));
+    let listed = async || {
+        let page = cluster.connect(1, "bruno").await.sync_page(None, None).await;
+        BTreeMap::from_iter(
+            page.conversations.iter().map(|row| (row.conversation_id, (row.last_seq.get(), row.unread))),
+        )
     };
-    let (with_ana, with_carla) = (kept.conversation_id, first.conversation_id);
-    let whole = (BTreeSet::from([(with_ana, 2, 2), (with_carla, 1, 1)]), 3);
-    eventually("all to be listed", async || (listed("bruno").await == whole).then_some(())).await;
-    bruno.close().await;
+    // Several of each kind, so that some have their log in another store than the list.
+    let mut groups = Vec::new();
+    for number in 0..6 {
+        write(format!("known-{number}"), "1").await;
+        let joined = ana.create(&format!("joined-{number}"), "joined", &[bruno]).await.conversation_id;
+        groups.push((joined, ana.create(&format!("other-{number}"), "other", &[]).await.conversation_id));
+    }
+    let before = eventually("all to be listed", async || Some(listed().await).filter(|it| it.len() == 12)).await;
+    let copy = cluster.copy_stores().await;
+    for (number, &(joined, other)) in groups.iter().enumerate() {
+        write(format!("known-{number}"), "2").await;
+        ana.make(members("conversation:remove", joined)).await;
+        ana.make(members("conversation:add", joined)).await;
+        ana.make(members("conversation:add", other)).await;
+        write(format!("new-{number}"), "1").await;
+    }
+    eventually("all to be listed", async || Some(listed().await).filter(|it| it.len() == 24)).await;
 
-    // As if the mailboxes were in another store, which has lost nothing.
-    let rows: String =
-        cluster.sql(1).await.query_one("SELECT json_agg(i)::text FROM inbox i", &[]).await.unwrap().get(0);
+    // As if each store had lost commits, and the other had not.
+    let mut kept = Vec::new();
+    for store in [1, 2] {
+        let rows = "SELECT json_agg(i)::text FROM inbox i WHERE conversation_id NOT IN (SELECT id FROM conversation)";
+        kept.push(cluster.sql(store).await.query_one(rows, &[]).await.unwrap().get::<_, Option<String>>(0));
+    }
     cluster.pause(node);
     cluster.put_stores_back(copy).await;
-    let sql = cluster.sql(1).await;
-    sql.execute("DELETE FROM inbox", &[]).await.unwrap();
-    let insert = "INSERT INTO inbox SELECT * FROM json_populate_recordset(NULL::inbox, $1::text::json)";
-    sql.execute(insert, &[&rows]).await.unwrap();
+    for (store, rows) in (1..).zip(kept) {
+        let (sql, kept) = (cluster.sql(store).await, "json_populate_recordset(NULL::inbox, $1::text::json)");
+        let keys = "user_id, conversation_id";
+        sql.execute(&format!("DELETE FROM inbox WHERE ({keys}) IN (SELECT {keys} FROM {kept})"), &[&rows])
+            .await
+            .unwrap();
+        sql.execute(&format!("INSERT INTO inbox SELECT * FROM {kept}"), &[&rows]).await.unwrap();
+    }
     cluster.resume(node);
-    let is_reset =
-        async || cluster.connect(1, "bruno").await.sync_page(Some(Rev::new(1)), None).await.reset.then_some(());
-    eventually("the loss to be noticed", is_reset).await;
+    let is_reset = async || cluster.connect(1, "bruno").await.sync_page(Some(Rev::new(1)), None).await.reset;
+    becomes("the loss to be noticed", true, is_reset).await;
+    assert_eq!(listed().await, before);
 
-    assert_eq!(listed("bruno").await, (BTreeSet::from([(with_ana, 1, 1)]), 1));
-    let mut bruno = cluster.connect(1, "bruno").await;
-    cluster.connect(1, "carla").await.send(bruno.user(), "2", "once more").await;
-    let again = (BTreeSet::from([(with_ana, 1, 1), (with_carla, 1, 1)]), 2);
-    eventually("the conversation to begin again", async || (listed("bruno").await == again).then_some(())).await;
-    assert_eq!(bruno.history(with_carla).await.len(), 1);
+    let mut after = before;
+    for (number, &(joined, _)) in groups.iter().enumerate() {
+        after.insert(write(format!("new-{number}"), "2").await, (1, 1));
+        ana.make(send(joined, json!({ "content": "hi" }))).await;
+        after.insert(joined, (2, 1));
+    }
+    becomes("the conversations to go on", after, listed).await;
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use std::{assert_matches, time::Duration};
 
-use tertulia_test_support::FakeFcm;
+use tertulia_test_support::{FakeFcm, Member};
 
 use super::*;
 
@@ -83,6 +83,23 @@ async fn a_mention_adds_and_notifies_a_follower_and_an_announcement_notifies_all
     notified(&["bea", "bea", "eve"]).await;
     mention(&ana, &room, &["eve"]).await;
     notified(&["bea", "bea", "eve", "eve"]).await;
+}
+
+#[tokio::test]
+async fn a_scheduled_mention_makes_a_contact_follow_but_no_stranger() {
+    let cluster = &small().set("search.people", false).start().await;
+    let room = Room::public(cluster).await;
+    let (ana, bea, _eve) =
+        tokio::join!(Caller::user(cluster, "ana"), Caller::user(cluster, "bea"), Caller::user(cluster, "eve"));
+    assert_eq!(room.set(json!({ "mentioned_follow": true })).await, "ok");
+    assert_eq!(room.app.code("POST", &room.at("members"), json!({ "user_ids": ["ana"] })).await, "ok");
+    assert_eq!(bea.write("/users/ana", "hi").await, "ok");
+    let message = json!({ "conversation_id": room.id, "temp_id": "t", "content": "look", "mentions": ["bea", "eve"] });
+    let later = json!({ "send_at_ms": cluster.now_ms() + 500, "message": message }).to_string();
+    let scheduled = cluster.ask_as(&ana.token, Member::Router(1), "POST", "/v1/schedule", Some(&later)).await.unwrap();
+    assert!(scheduled.status < 300, "{}", scheduled.body);
+    let followers = eventually("a follower", async || Some(room.followers().await).filter(|it| !it.is_empty())).await;
+    assert_eq!(followers, ["bea"]);
 }
 
 #[tokio::test]
