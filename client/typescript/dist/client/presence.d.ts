@@ -18,6 +18,8 @@ export class Presence {
     in({ id }: {
         id: string;
     }): Promise<string[]>;
+    /** Whether the server has shown this user's presence, which it does only once they have accepted contact. */
+    isShared(userId: string): boolean;
     apply(state: PresenceState): void;
     /** Forgets the subscriptions, because the session has ended, is new, or may have missed something. */
     begin(): void;
