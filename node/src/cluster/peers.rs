@@ -14,13 +14,13 @@ use tertulia_runtime::{
     clock::unix_ms,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
 };
-use tertulia_shard_map::{ConversationId, DirectPair, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
     client::WhoAddsMe,
     cluster::{
-        Append, Appended, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead,
-        Person, ProfileRecord, Reader, Refusal, WhoAddsRead,
+        Append, Appended, Approach, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, MemberRecord,
+        MembersRead, Person, ProfileRecord, Reader, Refusal, StrangersRead, WhoAddsRead,
         call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
@@ -159,10 +159,13 @@ impl Peers {
         self.recheck_grants(conversation, people).await.map(|()| appended)
     }
 
+    /// Whether `user` has `other` among their contacts. Nodes of the previous release do not tell.
     async fn has_accepted(&self, user: UserId, other: UserId) -> Result<bool, Refusal> {
-        let conversation = DirectPair::new(user, other).conversation_id();
-        let slot = |map: &ShardMap| map.slot_of_conversation(conversation);
-        self.ask_within(HISTORY_DEADLINE, slot, call::HasWritten { conversation, user }).await
+        if self.inner.map.borrow().as_ref().is_none_or(|map| map.level() < Approach::Contact.level()) {
+            return Ok(false);
+        }
+        let read = StrangersRead::new(other, vec![user], Approach::Contact);
+        Ok(self.ask_owner(|map| map.slot_of_user(other), read).await?.is_empty())
     }
 
     /// Rereads the profiles of the people that were `sent` to a room, and sends them again if they have changed.

@@ -225,7 +225,7 @@ calls! {
         CheckUnread(check: UnreadCheck) -> CallReply::CheckUnread(StillUnread) as "check_unread"
             => { from: WORKERS, rate: None, users: [] }
         Strangers(read: StrangersRead) -> CallReply::Strangers(Vec<UserId>) as "strangers"
-            => { from: ROUTERS, level: read.approach.level(), rate: None, users: [] }
+            => { from: ROUTERS | NODES, level: read.approach.level(), rate: None, users: [] }
         List(call: Box<ListCall>) as "list" => family
         /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, `Writer`, or a list of streams.
         Live(live: Box<LiveCall>) -> CallReply as "live"
