@@ -223,7 +223,9 @@ impl Director {
                 self.users[user].has_opened_a_chat = true;
                 (user, Action::Open(None))
             }
-            Step::Reaction => (self.pick(|it| is_active(it) && it.has_opened_a_chat)?, Action::React),
+            Step::Reaction => {
+                (self.pick(|it| is_active(it) && it.has_opened_a_chat).or_else(|| self.pick(is_active))?, Action::React)
+            }
         };
         self.users[user].stays_until = due + STAY;
         self.users[user].actions.send((action, due)).ok()
