@@ -241,6 +241,12 @@ describe("the page", () => {
     assert.deepEqual(page.errors, []);
   });
 
+  const turnEncryptionOn = (user, group) =>
+    user.call("PATCH", `/v1/conversations/${group}/settings`, {
+      temp_id: "on",
+      change: { settings: { encryption_on: true } },
+    });
+
   test("a disclosure without proof is shown with a warning, and its picture is decrypted", async () => {
     const { ana, marco, group } = await scene();
     const [secret, unpadded] = [randomBytes(32), (bytes) => bytes.toString("base64").replace(/=+$/, "")];
@@ -248,6 +254,7 @@ describe("the page", () => {
     const sealed = Buffer.concat([cipher.update(PIXEL), cipher.final(), cipher.getAuthTag()]);
     const stored = await upload(marco, sealed, "application/vnd.tertulia.encrypted");
     const body = { ciphertext: "c2VjcmV0", nonce: "n", tag: "t", key_version: "1", algorithm: "x" };
+    await turnEncryptionOn(ana, group);
     const message = await say(marco, group, { ...body, attachments: [stored] });
     const sha256 = unpadded(createHash("sha256").update(sealed).digest());
     const file = { content_type: "image/png", size_bytes: PIXEL.length, sha256 };
@@ -265,6 +272,7 @@ describe("the page", () => {
   test("a plain picture beside a ciphertext can be opened, with or without a disclosure", async () => {
     const { ana, bruno, marco, group } = await scene();
     const body = { ciphertext: "x", nonce: "n", tag: "t", key_version: "1", algorithm: "x" };
+    await turnEncryptionOn(ana, group);
     const message = await say(marco, group, { ...body, attachments: [await upload(marco, PIXEL)] });
     const what = { conversation_id: group, message_id: message.id };
     const disclosure = { key: "A".repeat(43), content: "hello", files: [] };

@@ -2,7 +2,7 @@
 //! Python script, the chat page in a browser and a Socket.IO app. In the end all five have the same log.
 //!
 //! From the middle on it is encrypted, for those who have keys: the page and the Socket.IO app carry what they cannot read,
-//! and the page no longer writes.
+//! and no longer write.
 //!
 //! A short run by default; a longer one by `CUTS_SECONDS=600 SEED=7 cargo test --workspace --test cluster five_clients -- --nocapture`.
 
@@ -102,7 +102,7 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
             *change = Instant::now() + Duration::from_millis(rng.random_range(200..4_000));
         }
         if !five.is_encrypted && start.elapsed() > time / 2 {
-            // What the page still had in its outbox would fail. This wait does not count towards the time.
+            // What those without keys still had in their outboxes would fail. This wait does not count towards the time.
             let paused = Instant::now();
             for gate in &five.gates {
                 gate.set(Way::Open);
@@ -178,7 +178,7 @@ impl Five {
         if who == CARLA && rng.random_range(0..4) == 0 {
             return self.carla_edits().await;
         }
-        if who != DORA || !self.is_encrypted {
+        if who <= CARLA || !self.is_encrypted {
             self.speaks(who).await;
         }
     }
@@ -237,9 +237,6 @@ impl Five {
 
     /// Waits until all clients have settled, and checks that they have the same log.
     async fn end(mut self, cluster: &Cluster) {
-        self.settled().await;
-        // The fifth client writes last. It gets no push for its own message, so it must take that from the ack.
-        self.speaks(4).await;
         let (carla, expected) = (self.settled().await, self.said.len());
         let emil = settles("emil", async || {
             let log = held(&mut self.emil, self.conversation).await;
