@@ -100,8 +100,12 @@ impl Alteration {
                 let mut reactions = std::mem::take(&mut message.extra.reactions);
                 reactions.retain(|it| !(is_counted_poll && is_vote(&it.emoji)));
                 let app_data = message.extra.content.app_data.take();
+                let forwarded_from = message.extra.content.forwarded_from;
                 message.extra = Extra { reactions, thread, replies, is_counted_poll, ..self.extra };
                 message.extra.content.app_data = message.extra.content.app_data.take().or(app_data);
+                // The edit names its own sender, who can be the back end.
+                message.extra.content.forwarded_from =
+                    message.extra.content.forwarded_from.map(|edited| forwarded_from.unwrap_or(edited));
                 message.edited_at_ms = Some(self.at_ms);
             }
             ClientEventKind::Delete => {

@@ -290,6 +290,7 @@ impl Player {
             "shows": messages.iter().map(shown).collect::<Vec<_>>(),
             "progress": progress.collect::<Vec<_>>(),
             "data": messages.iter().map(data).collect::<Vec<_>>(),
+            "forwarders": Vec::from_iter(messages.iter().map(|it| it.content.forwarded_from.map(|from| from.sender_id))),
             "unread": reads.unread().unwrap(),
             "waiting": reads.waiting().unwrap(),
             "failed": reads.failed().unwrap().into_iter().map(|it| it.code).collect::<Vec<_>>(),

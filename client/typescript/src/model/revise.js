@@ -98,6 +98,8 @@ function edited(message, event) {
   // An edit without content was emptied by the server, or the user may not read it.
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
+  // The edit names its own sender, who can be the back end.
+  if (content.forwarded_from) content.forwarded_from = { ...content.forwarded_from, sender_id: message.sender_id };
   return { ...omit(message, CONTENT), ...pick(message, BACK_END_FIELDS), ...content, ...voided(message), edited_at_ms: event.created_at_ms };
 }
 

@@ -206,6 +206,7 @@ export class Player {
       shows: messages.map(shown),
       progress: messages.filter((it) => it.mine).map((it) => it.progress),
       data: messages.map((it) => ({ custom: it.custom ?? null, app_data: it.appData ?? null })),
+      forwarders: messages.map((it) => it.event?.forwarded_from?.sender_id ?? null),
       unread: client.unreadTotal,
       waiting: client.unsent.filter((it) => it.state === "pending").length,
       failed: client.unsent.filter((it) => it.state === "failed").map((it) => it.reason.code),
