@@ -270,16 +270,20 @@ describe("the page", () => {
   });
 
   test("a plain picture beside a ciphertext can be opened, with or without a disclosure", async () => {
-    const { ana, bruno, marco, group } = await scene();
-    const body = { ciphertext: "x", nonce: "n", tag: "t", key_version: "1", algorithm: "x" };
-    await turnEncryptionOn(ana, group);
-    const message = await say(marco, group, { ...body, attachments: [await upload(marco, PIXEL)] });
-    const what = { conversation_id: group, message_id: message.id };
+    const { ana, bruno, marco } = await scene();
+    // Only a direct conversation in which encryption is not turned on takes both in one message.
+    async function sendTo(user) {
+      const { conversation_id } = (await marco.write(user, "Look at this")).message;
+      const body = { ciphertext: "x", nonce: "n", tag: "t", key_version: "1", algorithm: "x" };
+      const message = await say(marco, conversation_id, { ...body, attachments: [await upload(marco, PIXEL)] });
+      return { conversation_id, message_id: message.id };
+    }
+    const [toAna, toBruno] = [await sendTo(ana), await sendTo(bruno)];
     const disclosure = { key: "A".repeat(43), content: "hello", files: [] };
-    const log = await openDesk(browser, admin, { hash: `#/conversations/${group}` });
+    const log = await openDesk(browser, admin, { hash: `#/conversations/${toAna.conversation_id}` });
     await log.getByLabel("Why do you need").fill("Queue");
     await press(log, "Open the log");
-    const ids = [await report(ana, "spam", what), await report(bruno, "spam", { ...what, disclosure })];
+    const ids = [await report(ana, "spam", toAna), await report(bruno, "spam", { ...toBruno, disclosure })];
     for (const page of [log, ...(await Promise.all(ids.map(withEvidence)))]) {
       await press(page, "Show");
       await page.waitForFunction(() => document.querySelector(".said img")?.naturalWidth === 1);

@@ -147,6 +147,11 @@ impl Driver<'_> {
         Some(Fact::Message { no, sender: self.user(&event["sender_id"])?, thread, body: self.body(event)? })
     }
 
+    /// The body of a message after an edit, which names its own sender as the forwarder.
+    pub(super) fn edited_body(&self, sender: User, edit: &Value) -> Option<Body> {
+        self.body(edit).map(|body| Body { forwarded_from: body.forwarded_from.and(Some(sender)), ..body })
+    }
+
     pub(super) fn body(&self, event: &Value) -> Option<Body> {
         Some(Body {
             text: written(&event["content"]).or(written(&event["ciphertext"]))?,

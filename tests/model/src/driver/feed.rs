@@ -96,8 +96,10 @@ impl Driver<'_> {
                 copy.messages
                     .insert(copy.last_seq, MessageCopy { fact: self.message_fact(data)?, reactions: [].into() });
             }
-            ("message.edited", Some(MessageCopy { fact: Fact::Message { body, .. }, .. })) if has_content(data) => {
-                *body = self.body(data)?;
+            ("message.edited", Some(MessageCopy { fact: Fact::Message { body, sender, .. }, .. }))
+                if has_content(data) =>
+            {
+                *body = self.edited_body(*sender, data)?;
             }
             ("reaction.changed", Some(MessageCopy { reactions, .. })) => {
                 let (by, emoji) = (self.user(&data["sender_id"])?, written(&data["emoji"]));

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Driver, transport::Request};
+use super::{Driver, text, transport::Request};
 use crate::{
     facts::Query,
     steps::{Action, Chat, Extra, Step, User, Via},
@@ -62,7 +62,9 @@ impl Driver<'_> {
         });
         let request = Request("write answer", self.in_chat(*chat, fields));
         let reply = self.transport.call(step.by, step.via, &request).await;
-        if !reply.as_ref().is_ok_and(|it| it["state"] == state) {
+        // Everybody would see the answer while it is written.
+        let expected = if self.model.is_in_shadow(step.by, *chat) { Err("forbidden") } else { Ok(state) };
+        if reply.as_ref().map(|it| text(&it["state"])).map_err(|it| it.code.as_str()) != expected {
             self.fail(format!("a claim does not give `{state}`"), format!("{reply:?}"));
         }
     }

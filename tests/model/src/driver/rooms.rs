@@ -107,7 +107,9 @@ impl Driver<'_> {
                 ("message", _) if has_content(event) => {
                     messages.extend([(text(&event["id"]), self.message_fact(event)?)])
                 }
-                ("edit", Some(Fact::Message { body, .. })) if has_content(event) => *body = self.body(event)?,
+                ("edit", Some(Fact::Message { body, sender, .. })) if has_content(event) => {
+                    *body = self.edited_body(*sender, event)?;
+                }
                 ("delete", _) => messages.retain(|id, _| *id != target),
                 _ => {}
             }

@@ -24,6 +24,7 @@ impl Model {
 
     pub(super) fn follow(&mut self, chat: Chat, user: User) -> Option<()> {
         self.chats.get(&chat)?;
+        self.refuse_if(chat.is_direct(), "bad_request");
         self.refuse_if(!self.may_watch(chat, user), "not_found");
         self.start_following(chat, user)
     }

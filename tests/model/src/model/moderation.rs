@@ -11,6 +11,10 @@ impl Model {
         self.accounts[&actor.user].penalty(chat).filter(|_| actor.user != User::App)
     }
 
+    pub fn is_in_shadow(&self, user: User, chat: Chat) -> bool {
+        self.accounts[&user].penalty(chat) == Some(Penalty::Shadow)
+    }
+
     /// Refuses an actor who may not write. Returns whether the actor is shadowed.
     pub(super) fn mind_sanctions(&mut self, actor: Actor, chat: Chat) -> bool {
         let penalty = self.penalty(actor, chat);

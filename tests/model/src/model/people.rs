@@ -64,7 +64,8 @@ impl Model {
         if let Some(pair) = chat.pair().filter(|_| actor.user != User::App) {
             let (is_blocked, is_continued) = (self.has_block(pair), self.chats[&chat].is_continued);
             self.refuse_if(is_blocked, "blocked");
-            self.refuse_if(is_continued && (is_blocked || !actor.is_backend), "forbidden");
+            let is_bound = !actor.is_backend || self.member(chat, actor.user).is_some();
+            self.refuse_if(is_continued && (is_blocked || is_bound), "forbidden");
         }
     }
 

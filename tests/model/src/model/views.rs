@@ -250,10 +250,12 @@ impl Model {
             {
                 true
             }
-            // A stranger is left out of a list, and not found alone.
+            // A stranger is left out of a list, and not found alone. So is a disabled account without a name, as if erased.
             (Query::Profile(user), Fact::Refused(code)) => {
-                (self.strangers != Strangers::Nobody || self.accounts[&user].is_erased) && code == "not_found"
+                let it = &self.accounts[&user];
+                (self.strangers != Strangers::Nobody || it.is_disabled && it.name.is_none()) && code == "not_found"
             }
+            (Query::Profile(user), Fact::MergedInto(_)) => reader != User::App && self.accounts[&user].is_erased,
             // The model does not remember who has answered in a conversation that the back end has not opened.
             (Query::Profile(user), Fact::UserData(_)) => {
                 let is_theirs = |chat: &Chat| chat.pair().is_some_and(|pair| pair.contains(&user));
