@@ -88,10 +88,7 @@ async function changeMembers(world) {
   const user = world.pick(users.slice(1));
   const isMember = group.members.has(user);
   world.tell(`${user.name} ${isMember ? "leaves" : "returns"}`);
-  const [by, path, body] = isMember ? [user, "leave", {}] : [users[0], "members", { user_ids: [user.id] }];
-  // A user cannot be added by somebody whom they block.
-  if (!isMember && (user.blocks.has(by) || by.blocks.has(user))) return;
-  await rest(by, "POST", `conversations/${group.id}/${path}`, { ...body, temp_id: newUlid() });
+  await rest(user, "POST", `conversations/${group.id}/${isMember ? "leave" : "join"}`, { temp_id: newUlid() });
   group.lastSeq = (await rest(users[0], "GET", `conversations/${group.id}`)).last_seq;
   if (isMember) group.members.delete(user);
   else group.members.set(user, group.lastSeq);

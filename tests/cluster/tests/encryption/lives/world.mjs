@@ -77,7 +77,9 @@ export class World {
     }
     const [owner, ...others] = this.users;
     const group = { conversation_id: this.group.id, name: "all", user_ids: others.map((it) => it.id) };
-    await rest(owner, "POST", "conversations", { ...group, settings: { encryption_on: true }, temp_id: newUlid() });
+    // No other user can add back a member who has left, so they return by joining.
+    const settings = { encryption_on: true, open: true };
+    await rest(owner, "POST", "conversations", { ...group, settings, temp_id: newUlid() });
     for (const user of this.users) this.group.members.set(user, 1);
   }
 
