@@ -2,13 +2,11 @@
 
 use std::sync::Arc;
 
-use futures_util::{StreamExt, stream};
-use tertulia_cluster_client::{HoldReason, Key, Routes};
+use tertulia_cluster_client::{Key, Routes};
 use tertulia_wire::{
     Trace,
     client::{Command, Reply},
-    cluster::{Call, CallReply, HistoryBatchRead, HistoryFrom, Reader},
-    limits::HISTORY_PAGE_BYTES,
+    cluster::{Call, CallReply, FramedReply, Reader},
 };
 use tokio::time::Instant;
 
@@ -22,9 +20,6 @@ use crate::{
     metrics::count_command,
     moderation::Screen,
 };
-
-/// The concurrent slots of one `history:batch`, whose answers may be half a megabyte each.
-const HISTORY_SLOTS_AT_ONCE: usize = 4;
 
 /// The checks that a command must pass, besides validation and rate limits.
 #[derive(Clone, Copy, Default)]
@@ -78,7 +73,7 @@ async fn run(
     trace: Option<Trace>,
 ) -> (Reply, Option<Allowance>) {
     let screened = |work: Work| match screen {
-        Some(screen) => work.screened(screen),
+        Some(screen) => work.without_strangers(screen, []).screened(screen),
         None => work,
     };
     match planned {
@@ -101,8 +96,7 @@ async fn run(
             routes.attempt(key, Call::Typing(typing), deadline, trace).await;
             (Reply::Ok, None)
         }
-        Planned::Query(Query { work, mut asked }) => {
-            let work = work.without_strangers(&mut asked, screen, []);
+        Planned::Query(Query { work, asked }) => {
             let (outcome, left) = carry_out(routes, limits, &screened(work), deadline, trace).await;
             (asked.reply(outcome), left)
         }
@@ -122,112 +116,44 @@ pub async fn carry_out(
     trace: Option<Trace>,
 ) -> (Outcome, Option<Allowance>) {
     let steps = Steps { routes, limits, deadline, trace };
-    match work {
-        Work::Call(Routed { key, call }) => {
-            let left = match admit(limits, limits.limit_key(call)).await {
-                Ok(left) => left,
-                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            };
-            (steps.take(*key, call).await, left)
-        }
-        Work::Screened(screened) => {
-            let left = match Box::pin(limits.admit_all(&screened.limit_keys().collect::<Vec<_>>())).await {
-                Ok(left) => left,
-                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            };
-            (Box::pin(screened.carry_out(&steps)).await, left)
-        }
+    let of_read = |reader| LimitKey::read(reader).filter(|limit_key| limits.counts(*limit_key));
+    let admitted = match work {
+        Work::Call(Routed { call, .. }) => admit(limits, limits.limit_key(call)).await,
+        Work::Screened(screened) => Box::pin(limits.admit_all(&screened.limit_keys().collect::<Vec<_>>())).await,
         Work::ScreenedProfile(screened) => {
-            match admit(limits, limits.limit_key(&Call::SetProfile(screened.change.clone()))).await {
-                Ok(left) => (Box::pin(screened.carry_out(&steps)).await, left),
-                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            }
+            admit(limits, limits.limit_key(&Call::SetProfile(screened.change.clone()))).await
         }
+        Work::IdleDelivery(mark) => admit(limits, of_read(Reader::Member(mark.user))).await,
+        Work::Read { reader, .. } => admit(limits, of_read(*reader)).await,
+        Work::WithPeople(_) | Work::Barred(_) | Work::Texts(_) => Ok(None),
+    };
+    let left = match admitted {
+        Ok(left) => left,
+        Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+    };
+    let outcome = match work {
+        Work::Call(Routed { key, call }) => steps.take(*key, call).await,
+        Work::Screened(screened) => Box::pin(screened.carry_out(&steps)).await,
+        Work::ScreenedProfile(screened) => Box::pin(screened.carry_out(&steps)).await,
         Work::WithPeople(append) => {
-            let appended = Box::pin(steps.append_with_people((**append).clone())).await;
-            (appended.map(CallReply::Append).into(), None)
+            Box::pin(steps.append_with_people((**append).clone())).await.map(CallReply::Append).into()
         }
-        Work::Profiles(users) => (steps.profiles(users).await.map(CallReply::Profiles).into(), None),
-        Work::IdleDelivery(mark) => {
-            match admit(limits, LimitKey::read(Reader::Member(mark.user)).filter(|limit_key| limits.counts(*limit_key)))
-                .await
-            {
-                Ok(left) => (Box::pin(steps.deliver_to_idle(mark.clone())).await, left),
-                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            }
-        }
-        Work::Barred(error) => (Outcome::Failed(Failure::Stopped(error.clone())), None),
-        Work::List { reader, work } => {
-            match admit(limits, LimitKey::read(*reader).filter(|limit_key| limits.counts(*limit_key))).await {
-                Ok(left) => (Box::pin(steps.list(*reader, work)).await, left),
-                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            }
-        }
-        Work::KnownProfiles { read, config } => {
-            match admit(limits, LimitKey::read(Reader::Member(read.user)).filter(|it| limits.counts(*it))).await {
-                Ok(left) => (Box::pin(steps.known_profiles(*config, read)).await.map(CallReply::Profiles).into(), left),
-                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            }
+        Work::IdleDelivery(mark) => Box::pin(steps.deliver_to_idle(mark.clone())).await,
+        Work::Barred(error) => Outcome::Failed(Failure::Stopped(error.clone())),
+        Work::Read { user, reader, read } => {
+            let reply = Box::pin(steps.read(*user, *reader, (**read).clone())).await;
+            reply.map(|reply| CallReply::Relay(FramedReply(Box::new(reply)))).into()
         }
         Work::Texts(users) => {
-            let fetched = Box::pin(routes.fetch_texts(users, trace)).await;
-            (fetched.map(|()| CallReply::UserTexts(Vec::new())).into(), None)
+            Box::pin(routes.fetch_texts(users, trace)).await.map(|()| CallReply::UserTexts(Vec::new())).into()
         }
-        Work::HistoryBatch { reader, conversations, limit } => {
-            let limit_key = LimitKey::read(*reader).filter(|limit_key| limits.counts(*limit_key));
-            let left = match admit(limits, limit_key).await {
-                Ok(left) => left,
-                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            };
-            (history_batch(routes, (*reader, *limit), conversations, deadline, trace).await, left)
-        }
-    }
+    };
+    (outcome, left)
 }
 
 async fn admit(limits: &Limits, limit_key: Option<LimitKey>) -> Result<Option<Allowance>, Limited> {
     match limit_key {
         Some(limit_key) => limits.admit(limit_key).await,
         None => Ok(None),
-    }
-}
-
-/// Reads the history of several conversations. Omits those whose owner does not answer or that would make the reply too
-/// large, and fails only if no owner answers.
-async fn history_batch(
-    routes: &Routes,
-    (reader, limit): (Reader, u32),
-    conversations: &[HistoryFrom],
-    deadline: Instant,
-    trace: Option<Trace>,
-) -> Outcome {
-    routes.wait_for_map(deadline).await;
-    let Some(by_slot) = routes.by_slot(conversations, |slots, it| slots.of_conversation(it.conversation)) else {
-        return Outcome::Failed(Failure::Hold(HoldReason::NoMap));
-    };
-    let mut answers = stream::iter(by_slot)
-        .map(|(slot, conversations)| async move {
-            routes.ask(Key::Slot(slot), HistoryBatchRead { slot, reader, conversations, limit }, deadline, trace).await
-        })
-        .buffer_unordered(HISTORY_SLOTS_AT_ONCE);
-    let (mut pages, mut bytes, mut failed) = (Vec::new(), 0, None);
-    while bytes < HISTORY_PAGE_BYTES
-        && let Some(answer) = answers.next().await
-    {
-        match answer {
-            Ok(found) => {
-                for mut page in found {
-                    page.history.events.iter_mut().for_each(|event| event.reveal(reader));
-                    bytes += page.history.events.iter().map(|event| event.body.len()).sum::<usize>();
-                    if bytes < HISTORY_PAGE_BYTES || pages.is_empty() {
-                        pages.push(page);
-                    }
-                }
-            }
-            Err(unanswered) => failed = Some(unanswered),
-        }
-    }
-    match failed {
-        Some(failed) if pages.is_empty() => Outcome::Failed(failed.into()),
-        _ => Outcome::Answered(CallReply::HistoryBatch(pages)),
     }
 }

@@ -1,15 +1,14 @@
 //! Checks that a user can still read the files that they forward.
 
-use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::{
     Attachment,
     client::{ErrorCode, ErrorReply},
-    cluster::{Append, Call, CallReply, HistoryRange, HistoryRead, Reader, Refusal},
+    cluster::{Append, HistoryRange, HistoryRead, Reader, Refusal},
     decode_message,
 };
 
-use super::{Failure, Outcome, Steps};
+use super::{Failure, Steps};
 use crate::attachments::{files_of_others, source_of};
 
 impl Steps<'_> {
@@ -36,14 +35,13 @@ impl Steps<'_> {
         reader: Reader,
     ) -> Result<Vec<Attachment>, Failure> {
         let range = HistoryRange::After(Seq::new(seq.get().saturating_sub(1)));
-        let read = Call::History(HistoryRead { conversation, reader, range, limit: 1 });
-        match self.take(Key::Conversation(conversation), &read).await {
-            Outcome::Answered(CallReply::History(page)) => {
+        match self.history(HistoryRead { conversation, reader, range, limit: 1 }).await {
+            Ok(page) => {
                 let body = page.events.first().and_then(|event| decode_message(&event.body).ok());
                 Ok(body.unwrap_or_default().attachments)
             }
-            Outcome::Answered(_) | Outcome::Failed(Failure::Refused(Refusal::NotFound)) => Ok(Vec::new()),
-            Outcome::Failed(failure) => Err(failure),
+            Err(Failure::Refused(Refusal::NotFound)) => Ok(Vec::new()),
+            Err(failure) => Err(failure),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Previews, the badge, who reacted, who is online, and bans (ADR 43).
+//! Previews, the badge, and who is online (ADR 43).
 //!
 //! The first owner that a command calls must answer. Further owners get one call each, and their data is omitted if
 //! they do not answer.
@@ -13,14 +13,10 @@ use serde::Serialize;
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
-    client::{
-        Badge, ConversationPreview, ConversationRow, ErrorReply, Event, MembersQuery, OnlineMembers, PreviewPage,
-        PreviewQuery, ReactionPage, ReactionsQuery, Reply, SyncPage,
-    },
+    client::{ConversationPreview, ConversationRow, Event, OnlineMembers, PreviewPage, Reply, SyncPage},
     cluster::{
-        Approach, BlocksRead, CallReply, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRead,
-        InboxRow, LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal,
-        StrangersRead, SyncRead, UnreadSpan,
+        Approach, BlocksRead, ConversationRead, ConversationView, GroupSize, InboxRow, LIST_ITEMS_MAX, MembersRead,
+        PreviewFields, PreviewRecord, Reader, Refusal, StrangersRead, SyncRead, UnreadSpan,
         call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX, PREVIEW_PAGE_BYTES, PREVIEW_TEXT_BYTES},
@@ -28,7 +24,7 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{
-    Caller, Failure, Outcome, Planned, Query, ReplyContext, Work,
+    Failure,
     reply::{conversation_row, shown, sync_page},
     steps::Steps,
 };
@@ -39,103 +35,8 @@ const BLOCKS_READ: u32 = 500;
 /// How long a reply waits for the further owners. `badge:get` has nothing else to return, so it waits until its deadline.
 const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ListWork {
-    /// A `sync` that asks for previews.
-    Sync(SyncRead),
-    /// The rows at the top of the list, with short previews.
-    NewestPreviews(InboxRead),
-    /// The same for named conversations.
-    Previews(UserId, Vec<ConversationId>),
-    Badge(UserId),
-    Reactions(ReactionsRead),
-    Online(ConversationId),
-    Bans(MembersRead),
-}
-
-impl ListWork {
-    pub(super) fn reactions(caller: &Caller, command: ReactionsQuery) -> Result<Self, ErrorReply> {
-        let page = command.validate()?;
-        let ReactionsQuery { conversation_id: conversation, message_id: message, emoji, .. } = command;
-        let reader = caller.reader();
-        Ok(Self::Reactions(ReactionsRead {
-            conversation,
-            reader,
-            message,
-            emoji,
-            after: page.after,
-            limit: page.limit,
-        }))
-    }
-
-    pub(super) fn previews(caller: &Caller, command: PreviewQuery) -> Result<Self, ErrorReply> {
-        let (user, limit) = (caller.user, command.validate()?);
-        Ok(match command.conversation_ids {
-            Some(conversations) => Self::Previews(user, conversations),
-            None => Self::NewestPreviews(InboxRead { user, before: None, limit }),
-        })
-    }
-
-    pub(super) fn bans(caller: &Caller, command: &MembersQuery) -> Result<Self, ErrorReply> {
-        let (page, conversation) = (command.validate()?, command.conversation_id);
-        Ok(Self::Bans(MembersRead { conversation, reader: caller.reader(), after: page.after, limit: page.limit }))
-    }
-
-    pub(super) fn planned(self, caller: &Caller) -> Planned {
-        let work = Work::List { reader: caller.reader(), work: Box::new(self) };
-        Planned::Query(Query { work, asked: ReplyContext::Relayed })
-    }
-
-    pub const fn command(&self) -> &'static str {
-        match self {
-            Self::Sync(_) => "sync",
-            Self::NewestPreviews(_) | Self::Previews(..) => "conversation:previews",
-            Self::Badge(_) => "badge:get",
-            Self::Reactions(_) => "reaction:list",
-            Self::Online(_) => "conversation:online",
-            Self::Bans(_) => "conversation:bans",
-        }
-    }
-}
-
 impl Steps<'_> {
-    pub(super) async fn list(&self, reader: Reader, work: &ListWork) -> Outcome {
-        let reply = match work {
-            ListWork::Sync(read) => self.sync(read).await,
-            ListWork::NewestPreviews(read) => match self.ask(Key::User(read.user), read.clone()).await {
-                Ok(page) => Ok(self.preview_page(read.user, page.rows).await),
-                Err(failure) => Err(failure),
-            },
-            ListWork::Previews(user, conversations) => {
-                let read = call::list::Rows { user: *user, conversations: conversations.clone() };
-                match self.ask(Key::User(*user), read).await {
-                    Ok(rows) => Ok(self.preview_page(*user, rows).await),
-                    Err(failure) => Err(failure),
-                }
-            }
-            ListWork::Badge(user) => self.badge(*user).await.map(|count| Reply::Badge(Badge { count })),
-            ListWork::Reactions(read) => self.reactions(read.clone()).await.map(Reply::ReactionPage),
-            ListWork::Online(conversation) => self.online(reader, *conversation).await,
-            ListWork::Bans(read) => {
-                let request = call::list::Bans { read: read.clone() };
-                self.ask(Key::Conversation(read.conversation), request).await.map(Reply::BanPage)
-            }
-        };
-        reply.map(|reply| CallReply::Relay(FramedReply(Box::new(reply)))).into()
-    }
-
-    async fn reactions(&self, mut read: ReactionsRead) -> Result<ReactionPage, Failure> {
-        let key = Key::Conversation(read.conversation);
-        match self.ask(key, read.clone()).await {
-            Err(Failure::Refused(Refusal::NotFound)) => {
-                read.reader = self.viewer(read.conversation, read.reader).await?
-            }
-            other => return other,
-        }
-        self.ask(key, read).await
-    }
-
-    async fn sync(&self, read: &SyncRead) -> Result<Reply, Failure> {
+    pub(super) async fn sync_with_previews(&self, read: SyncRead) -> Result<Reply, Failure> {
         let mut page = self.ask(Key::User(read.user), read.clone()).await?;
         let badge = OptionFuture::from((!page.has_more).then(|| self.badge_of_page(read.user)));
         let (conversations, badge) = tokio::join!(self.previewed(read.user, std::mem::take(&mut page.rows)), badge);
@@ -143,7 +44,7 @@ impl Steps<'_> {
     }
 
     /// The first of these rows that fit in a page, with short previews.
-    async fn preview_page(&self, user: UserId, rows: Vec<InboxRow>) -> Reply {
+    pub(super) async fn preview_page(&self, user: UserId, rows: Vec<InboxRow>) -> Reply {
         let mut rows = self.previewed_as(user, rows, shorten).await;
         let (all, mut bytes) = (rows.len(), 0_usize);
         let fits = |row: &&ConversationRow| {
@@ -225,7 +126,7 @@ impl Steps<'_> {
         self.briefly().badge(user).await.ok()
     }
 
-    async fn badge(&self, user: UserId) -> Result<u64, Failure> {
+    pub(super) async fn badge(&self, user: UserId) -> Result<u64, Failure> {
         let (spans, further) = self.ask(Key::User(user), call::list::Unread { user }).await?;
         let found = self.previews(&spans, |spans| call::list::Counts { user, spans }).await;
         let count = |span: &UnreadSpan| found.get(&span.conversation).map_or(span.unread, |it| it.unread_visible);
@@ -241,7 +142,7 @@ impl Steps<'_> {
         found.into_iter().flatten().map(|it| (it.conversation, it)).collect()
     }
 
-    async fn online(&self, reader: Reader, conversation: ConversationId) -> Result<Reply, Failure> {
+    pub(super) async fn online(&self, reader: Reader, conversation: ConversationId) -> Result<Reply, Failure> {
         let (key, read) = (Key::Conversation(conversation), ConversationRead { conversation, reader });
         let record = self.ask(key, read).await?;
         if matches!(record.view, ConversationView::Group { size: GroupSize::Large, .. }) {

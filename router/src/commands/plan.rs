@@ -1,15 +1,14 @@
 //! Validates a command, and turns it into a call and the key that selects the owner.
 
 use tertulia_cluster_client::Key;
-use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{Command, ErrorCode, ErrorReply},
-    cluster::{Append, Call, HistoryFrom, Mark, Reader, StrangersRead, Typing},
+    cluster::{Append, Call, Mark, Reader, Typing},
 };
 
 use super::{
-    Caller, Ordered, ReplyContext, Screened, event, lists::ListWork, live, query, schedule,
+    Caller, Ordered, ReplyContext, Screened, event, live, query, reads::Read, schedule,
     screened_profile::ScreenedProfile,
 };
 use crate::attachments::Receipts;
@@ -57,28 +56,16 @@ pub enum Work {
     WithPeople(Box<Append>),
     /// A signal or a piece of a streamed message that a sanction forbids. No owner is called.
     Barred(Box<ErrorReply>),
-    /// A list command. Its outcome holds the complete client reply.
-    List {
+    /// A read for `user`, with the rights of `reader`.
+    Read {
+        user: UserId,
         reader: Reader,
-        work: Box<ListWork>,
+        read: Box<Read>,
     },
     /// A `dm:delivered` of an idle session. It marks only what comes before a pending notification.
     IdleDelivery(Mark),
-    /// Profiles of users in any slots, answered as one `CallReply::Profiles`.
-    Profiles(Vec<UserId>),
-    /// Like `Profiles`, but omits users who are strangers to the reader.
-    KnownProfiles {
-        read: StrangersRead,
-        config: ConversationsConfig,
-    },
     /// Fetches the texts of these users' ids, for this router to remember. Answered as an empty `CallReply::UserTexts`.
     Texts(Vec<UserId>),
-    /// History of conversations in any slots, answered as one `CallReply::HistoryBatch` from the owners that answered.
-    HistoryBatch {
-        reader: Reader,
-        conversations: Vec<HistoryFrom>,
-        limit: u32,
-    },
 }
 
 /// Validates a command and plans its work. Pure. `hello` and `ping` are handled by the session instead.
@@ -94,6 +81,7 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, mut command: Command) 
 }
 
 fn plan_by_type(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> Result<Planned, ErrorReply> {
+    let read = |read: Read| Ok(read.planned(caller));
     match command {
         Command::Send(it) => event::send(caller, receipts, it),
         Command::Edit(it) => event::edit(caller, receipts, it),
@@ -105,7 +93,7 @@ fn plan_by_type(caller: &Caller, receipts: Option<&Receipts>, command: Command) 
         Command::RemoveMembers(it) => event::remove(caller, it),
         Command::Ban(it) => event::ban(caller, it),
         Command::Unban(it) => event::unban(caller, it),
-        Command::Bans(it) => Ok(ListWork::bans(caller, &it)?.planned(caller)),
+        Command::Bans(it) => read(Read::bans(caller, &it)?),
         Command::SetRole(it) => event::set_role(caller, it),
         Command::Leave(it) => event::leave(caller, it),
         Command::Update(it) => event::update(caller, it),
@@ -123,24 +111,24 @@ fn plan_by_type(caller: &Caller, receipts: Option<&Receipts>, command: Command) 
         Command::Decide(it) => event::decide(caller, it),
         Command::RetryAnswer(it) => event::retry(caller, it),
         Command::Streams(it) => Ok(live::list(caller, &it)),
-        Command::Conversation(it) => Ok(query::conversation(caller, &it)),
-        Command::Members(it) => query::members(caller, &it),
-        Command::Sync(it) => query::sync(caller, &it),
-        Command::Previews(it) => Ok(ListWork::previews(caller, it)?.planned(caller)),
-        Command::Badge(_) => Ok(ListWork::Badge(caller.user).planned(caller)),
-        Command::Reactions(it) => Ok(ListWork::reactions(caller, it)?.planned(caller)),
-        Command::Online(it) => Ok(ListWork::Online(it.conversation_id).planned(caller)),
-        Command::History(it) => query::history(caller, &it),
-        Command::HistoryBatch(it) => query::history_batch(caller, &it),
-        Command::Thread(it) => query::thread(caller, &it),
-        Command::Threads(it) => Ok(query::threads(caller, &it)),
+        Command::Conversation(it) => read(Read::Conversation(it.conversation_id)),
+        Command::Members(it) => read(Read::members(caller, &it)?),
+        Command::Sync(it) => read(Read::sync(caller, &it)?),
+        Command::Previews(it) => read(Read::previews(caller, it)?),
+        Command::Badge(_) => read(Read::Badge),
+        Command::Reactions(it) => read(Read::reactions(caller, it)?),
+        Command::Online(it) => read(Read::Online(it.conversation_id)),
+        Command::History(it) => read(Read::history(caller, &it)?),
+        Command::HistoryBatch(it) => read(Read::history_batch(&it)?),
+        Command::Thread(it) => read(Read::thread(caller, &it)?),
+        Command::Threads(it) => read(Read::Threads(it.conversation_id)),
         Command::SetSchedule(it) => schedule::set(caller, receipts, it),
         Command::CancelSchedule(it) => schedule::cancel(caller, it),
-        Command::Schedule(it) => Ok(schedule::list(caller, &it)),
-        Command::Profiles(it) => query::profiles(caller, it),
-        Command::SyncProfiles(it) => query::sync_profiles(caller, it),
+        Command::Schedule(it) => read(Read::Schedule(it.conversation_id)),
+        Command::Profiles(it) => read(Read::profiles(it)?),
+        Command::SyncProfiles(it) => read(Read::profile_changes(it)?),
         Command::SetProfile(it) => query::set_profile(caller, it),
-        Command::Blocks(it) => query::blocks(caller, &it),
+        Command::Blocks(it) => read(Read::blocks(caller, &it)?),
         Command::SubscribePresence(it) => query::subscribe(caller, it),
         Command::UnsubscribePresence(it) => query::unsubscribe(caller, it),
         Command::Relayed(it) => query::relay(caller, it),

@@ -4,46 +4,27 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     EventRecord,
     client::{
-        BlockList, ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, HistoryPages, Marked,
-        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileChanges, ProfileFields, ProfileList,
-        ProfileVersion, Reply, StreamList, SyncPage, ThreadList, ThreadPage, ThreadSummary, VersionedProfile,
+        ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, Marked, Member, MemberPage,
+        PresenceList, PresenceState, Profile, ProfileFields, Reply, StreamList, SyncPage,
     },
     cluster::{
         CallReply, ConversationRecord, ConversationView, GroupSize, HistoryEvents, InboxRow, MemberRecord, MembersPage,
         Presence, ProfileRecord, RowFields, SyncRows,
     },
 };
-use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Outcome, refusal::unexpected, schedule};
+use super::{Outcome, refusal::unexpected};
 
 /// The details of a request that are needed to build its reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReplyContext {
     Mark(ConversationId),
-    Conversation {
-        conversation: ConversationId,
-        reader: UserId,
+    /// The outcome has the whole reply, which may be megabytes long if `is_large`.
+    Read {
+        is_large: bool,
     },
-    Members(ConversationId),
-    Sync,
-    History(ConversationId),
-    HistoryBatch,
-    Thread(ConversationId),
-    Threads(ConversationId),
     ScheduleChange,
-    Schedule(UserId),
-    Profiles {
-        reader: UserId,
-        /// The client's copies, if it wants only the profiles that differ from them.
-        copies: Option<Vec<ProfileVersion>>,
-        /// The conversations that the client has named.
-        shared: Vec<ConversationId>,
-        /// The reader's team, in a cluster with teams.
-        team: Option<String>,
-    },
     OwnProfile,
-    Blocks,
     Presence(Vec<UserId>),
     NoPresence,
     WatchRoom,
@@ -72,58 +53,24 @@ impl ReplyContext {
             (Self::Streams, CallReply::Streams(streams) | CallReply::NamedStreams(streams)) => {
                 Reply::Streams(StreamList { streams })
             }
-            (Self::Conversation { conversation, reader }, CallReply::Conversation(record)) => {
-                Reply::Conversation(conversation_info(conversation, reader, record))
-            }
-            (Self::Members(conversation), CallReply::Members(page)) => {
-                Reply::MemberPage(member_page(conversation, page))
-            }
-            (Self::Sync, CallReply::Sync(rows)) => Reply::SyncPage(sync_page(rows)),
-            (Self::History(conversation), CallReply::History(read)) => Reply::HistoryPage(history(conversation, &read)),
-            (Self::HistoryBatch, CallReply::HistoryBatch(all)) => {
-                let pages = all.iter().map(|it| history(it.conversation, &it.history)).collect();
-                Reply::HistoryPages(HistoryPages { pages })
-            }
-            (Self::Thread(conversation_id), CallReply::Thread(read)) => {
-                let messages = read.events.iter().map(shown).collect();
-                Reply::ThreadPage(ThreadPage { conversation_id, messages, has_more: read.has_more })
-            }
-            (Self::Threads(conversation_id), CallReply::Threads(all)) => {
-                let threads =
-                    all.iter().map(|it| ThreadSummary { message: shown(&it.first), unread: it.unread }).collect();
-                Reply::Threads(ThreadList { conversation_id, threads })
-            }
             (Self::ScheduleChange, CallReply::ChangeSchedule) => Reply::Ok,
-            (Self::Schedule(user), CallReply::Schedule(all)) => Reply::Schedule(schedule::listed(user, all)),
-            (Self::Profiles { reader, copies, team, .. }, CallReply::Profiles(records)) => {
-                let for_reader = |record: ProfileRecord| {
-                    let is_outside =
-                        |own: &str| !tertulia_wire::teams::is_same_team(own, record.team().unwrap_or_default());
-                    let external = record.user != reader && team.as_deref().is_some_and(is_outside);
-                    Profile { external, ..profile(record, reader) }
-                };
-                let users: Vec<Profile> = records.into_iter().map(for_reader).collect();
-                match copies {
-                    Some(copies) => Reply::ProfileChanges(profile_changes(&copies, &users)),
-                    None => Reply::Profiles(ProfileList { users }),
-                }
-            }
             (Self::OwnProfile, CallReply::SetProfile(record)) => {
                 let owner = record.user;
                 Reply::Profile(profile(record, owner))
             }
-            (Self::Blocks, CallReply::Blocks(page)) => {
-                Reply::Blocks(BlockList { user_ids: page.users, has_more: page.has_more })
-            }
             (Self::Presence(users), CallReply::WatchPresence(known)) => Reply::Presence(presence_list(&users, &known)),
-            (Self::Relayed | Self::SignOut, CallReply::Relay(reply)) => *reply.0,
+            (Self::Read { .. } | Self::Relayed | Self::SignOut, CallReply::Relay(reply)) => *reply.0,
             (Self::Texts(reply), CallReply::UserTexts(_)) => *reply,
             (_, answer) => unexpected(Outcome::Answered(answer)),
         }
     }
 }
 
-fn conversation_info(conversation_id: ConversationId, reader: UserId, record: ConversationRecord) -> ConversationInfo {
+pub(super) fn conversation_info(
+    conversation_id: ConversationId,
+    reader: UserId,
+    record: ConversationRecord,
+) -> ConversationInfo {
     let (kind, peer_id, name) = match record.view {
         ConversationView::Direct { pair, .. } => {
             let peer = if pair.lo() == reader { pair.hi() } else { pair.lo() };
@@ -154,7 +101,7 @@ fn group_kind(size: GroupSize) -> ConversationKind {
     }
 }
 
-fn member_page(conversation_id: ConversationId, page: MembersPage) -> MemberPage {
+pub(super) fn member_page(conversation_id: ConversationId, page: MembersPage) -> MemberPage {
     let member = |it: MemberRecord| Member {
         user_id: it.user,
         role: it.role.into(),
@@ -222,7 +169,7 @@ pub fn shown(record: &EventRecord) -> Event {
     event
 }
 
-fn history(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage {
+pub(super) fn history_page(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage {
     let events = read.events.iter().map(shown).collect();
     HistoryPage { conversation_id, events, has_more: read.has_more, last_seq: read.last_seq }
 }
@@ -242,24 +189,6 @@ pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
         team: Some(team).filter(|team| !team.is_empty()),
         ..record.public()
     }
-}
-
-/// The profiles that differ from the client's copies. Missing ones are listed by position, not by id: an id in the
-/// reply could reveal a stranger's external id.
-fn profile_changes(copies: &[ProfileVersion], current: &[Profile]) -> ProfileChanges {
-    let (mut changed, mut missing) = (Vec::new(), Vec::new());
-    for (copy, position) in copies.iter().zip(0..) {
-        let Some(profile) = current.iter().find(|it| it.user_id == copy.user_id) else {
-            missing.push(position);
-            continue;
-        };
-        // Hash the binary form. In JSON, the id would depend on whether this router knows the user's external id.
-        let version = xxh3_64(&rmp_serde::to_vec_named(profile).unwrap_or_default()) as u32;
-        if copy.version != Some(version) {
-            changed.push(VersionedProfile::new(profile.clone(), version));
-        }
-    }
-    ProfileChanges::new(changed, missing)
 }
 
 /// The presence of every requested user. One whom the owner has left out is not watched, and appears offline.

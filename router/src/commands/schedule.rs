@@ -3,7 +3,7 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    client::{CancelSchedule, ErrorReply, ListSchedule, Schedule, ScheduledMessage, SendMessage, SetSchedule},
+    client::{CancelSchedule, ErrorReply, Schedule, ScheduledMessage, SendMessage, SetSchedule},
     cluster::{Action, Call, ScheduleChange, ScheduledAppend},
     decode_message,
 };
@@ -28,11 +28,6 @@ pub(super) fn cancel(caller: &Caller, command: CancelSchedule) -> Result<Planned
 
 fn change(change: ScheduleChange) -> Planned {
     call(Key::User(change.user()), Call::ChangeSchedule(Box::new(change)), ReplyContext::ScheduleChange)
-}
-
-pub(super) fn list(caller: &Caller, command: &ListSchedule) -> Planned {
-    let user = caller.user;
-    call(Key::User(user), Call::Schedule { user, conversation: command.conversation_id }, ReplyContext::Schedule(user))
 }
 
 pub fn listed(sender_id: UserId, all: Vec<ScheduledAppend>) -> Schedule {

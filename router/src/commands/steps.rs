@@ -8,8 +8,7 @@ use tertulia_wire::{
     client::{Invitation, Kept, KeptChange, Readability, UnreadableRange},
     cluster::{
         Action, Append, Appended, Authority, Block, BlockChange, BlocksRead, Call, CallReply, ConversationRead, Keep,
-        Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead, ThreadRecord,
-        ThreadsRead,
+        Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications,
         call::{self, Request},
     },
     decode_message,
@@ -44,7 +43,7 @@ pub struct Steps<'a> {
 impl Steps<'_> {
     /// Makes a call, along with any calls to other owners that must precede or follow it.
     pub async fn take(&self, key: Key, call: &Call) -> Outcome {
-        // Boxed: the size of this future is paid for every read.
+        // Boxed: the size of this future is paid for every call.
         let answer = match call {
             Call::Append(append) if !newcomers(append).is_empty() => {
                 Box::pin(self.add(append)).await.map(CallReply::Append)
@@ -57,28 +56,13 @@ impl Steps<'_> {
             Call::Block(block) if block.change == BlockChange::Block && block.peer.is_mapped() => {
                 Box::pin(self.block(key, block)).await.map(|()| CallReply::Block)
             }
-            Call::Threads(read) => Box::pin(self.threads(read)).await.map(CallReply::Threads),
             Call::SetNotifications(change) => {
                 Box::pin(self.set_notifications(change)).await.map(|()| CallReply::SetNotifications)
             }
             Call::ChangeSchedule(change) => Box::pin(self.schedule(change)).await.map(|()| CallReply::ChangeSchedule),
             _ => self.routes.hold(key, call, self.deadline, self.trace).await.0.into_answer().map_err(Failure::from),
         };
-        let mut outcome = Outcome::from(match answer {
-            Err(Failure::Refused(Refusal::NotFound)) => Box::pin(self.repeat_as_viewer(key, call.clone())).await,
-            other => other,
-        });
-        if let Call::History(read) | Call::Thread(ThreadRead { history: read, .. }) = call
-            && let Outcome::Answered(CallReply::History(page) | CallReply::Thread(page)) = &mut outcome
-        {
-            page.events.iter_mut().for_each(|event| event.reveal(read.reader));
-        }
-        if let (Call::Blocks(read), Outcome::Answered(CallReply::Blocks(page))) = (call, &mut outcome)
-            && let Err(unanswered) = Box::pin(self.routes.alias_erased(read.user, &mut page.users, self.trace)).await
-        {
-            return Outcome::Failed(unanswered.into());
-        }
-        outcome
+        answer.into()
     }
 
     async fn block(&self, key: Key, block: &Block) -> Result<(), Failure> {
@@ -144,7 +128,7 @@ impl Steps<'_> {
     }
 
     /// Changes a user's own state of a conversation.
-    async fn keep(&self, mut keep: Keep) -> Result<Open<Kept>, Failure> {
+    pub(super) async fn keep(&self, mut keep: Keep) -> Result<Open<Kept>, Failure> {
         let Keep { user, conversation, .. } = keep;
         if keep.change.get().and_then(|it| it.draft.as_ref()).is_some_and(|draft| !draft.is_empty()) {
             self.allow_plain_text(user, conversation).await?;
@@ -216,13 +200,6 @@ impl Steps<'_> {
                 return Err(Failure::Hold(HoldReason::NotServing));
             }
         }
-    }
-
-    async fn threads(&self, read: &ThreadsRead) -> Result<Vec<ThreadRecord>, Failure> {
-        let ThreadsRead { conversation, user, .. } = *read;
-        let kept = self.keep(Keep::new(user, conversation, KeptChange::default())).await?;
-        let read = ThreadsRead { conversation, user, marks: kept.value().threads_read };
-        self.ask(Key::Conversation(conversation), read).await
     }
 
     /// Changes a scheduled message. Only membership is checked now; other rights are checked when it is sent.

@@ -2,35 +2,14 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_shard_map::UserId;
 use tertulia_wire::{
     cluster::{Approach, ProfileRecord, Reader, Refusal, StrangersRead},
     teams::is_same_team,
 };
 
-use super::{Failure, ReplyContext, Steps, Work};
-use crate::{metrics::STRANGERS, moderation::Screen};
-
-impl Work {
-    /// The same work, without the profiles of strangers. The reply then marks those of other teams.
-    #[must_use]
-    pub fn without_strangers(
-        self,
-        asked: &mut ReplyContext,
-        screen: Option<Screen<'_>>,
-        rooms: impl IntoIterator<Item = ConversationId>,
-    ) -> Self {
-        match (self, asked, screen) {
-            (Self::Profiles(others), ReplyContext::Profiles { reader, shared, team, .. }, Some(screen)) => {
-                *team = screen.team().map(str::to_owned);
-                let (rooms, named) = (Vec::from_iter(rooms), std::mem::take(shared));
-                let read = StrangersRead { user: *reader, others, approach: Approach::LookUp, rooms, named };
-                Self::KnownProfiles { read, config: screen.moderation.conversations() }
-            }
-            (work, ..) => work,
-        }
-    }
-}
+use super::{Failure, Steps};
+use crate::metrics::STRANGERS;
 
 impl Steps<'_> {
     /// The profiles that the user may see. Of somebody who has not answered yet, that is the name and the picture.

@@ -15,7 +15,7 @@ use tertulia_wire::{
     decode_message, encode_group,
 };
 
-use super::*;
+use super::{reads::Read, *};
 use crate::attachments::Receipts;
 
 const ME: UserId = UserId::from_u128(1);
@@ -144,8 +144,8 @@ fn the_app_backend_acts_as_a_user_with_app_authority() {
     };
     assert_eq!((append.sender, append.authority, append.origin), (ME, Authority::App, None));
     let get = Command::Conversation(ConversationQuery { conversation_id: GROUP });
-    let Planned::Query(Query { work: Work::Call(routed), .. }) = plan(&app, None, get).unwrap() else { panic!() };
-    assert_eq!(routed.call, Call::Conversation(ConversationRead { conversation: GROUP, reader: Reader::App }));
+    let Planned::Query(Query { work, .. }) = plan(&app, None, get).unwrap() else { panic!() };
+    assert_eq!(work, Work::Read { user: ME, reader: Reader::App, read: Box::new(Read::Conversation(GROUP)) });
 }
 
 #[test]
@@ -192,17 +192,15 @@ fn delivered_and_read_commands_each_set_only_their_own_mark() {
 }
 
 #[test]
-fn each_query_is_routed_to_the_owner_of_its_conversation_or_user() {
-    let (of_group, of_me) = (Key::Conversation(GROUP), Key::User(ME));
+fn a_read_has_the_position_and_limit_of_its_command() {
+    let read = |command| match planned(command) {
+        Planned::Query(Query { work: Work::Read { read, .. }, .. }) => *read,
+        other => panic!("no read: {other:?}"),
+    };
     let reader = Reader::Member(ME);
-
-    let (key, call, _) = query(Command::Conversation(ConversationQuery { conversation_id: GROUP }));
-    assert_eq!((key, call), (of_group, Call::Conversation(ConversationRead { conversation: GROUP, reader })));
-
     let command = MembersQuery { conversation_id: GROUP, after: Some(OTHER), limit: Some(9) };
-    let read = MembersRead { conversation: GROUP, reader, after: Some(OTHER), limit: 9 };
-    let (key, call, _) = query(Command::Members(command));
-    assert_eq!((key, call), (of_group, Call::Members(read)));
+    let members = MembersRead { conversation: GROUP, reader, after: Some(OTHER), limit: 9 };
+    assert_eq!(read(Command::Members(command)), Read::Members(members));
 
     for (after_seq, before_seq, range) in [
         (None, None, HistoryRange::Latest),
@@ -210,17 +208,18 @@ fn each_query_is_routed_to_the_owner_of_its_conversation_or_user() {
         (None, Some(Seq::new(4)), HistoryRange::Before(Seq::new(4))),
     ] {
         let command = HistoryQuery { conversation_id: GROUP, after_seq, before_seq, limit: Some(10) };
-        let read = HistoryRead { conversation: GROUP, reader, range, limit: 10 };
-        let (key, call, _) = query(Command::History(command));
-        assert_eq!((key, call), (of_group, Call::History(read)));
+        let history = HistoryRead { conversation: GROUP, reader, range, limit: 10 };
+        assert_eq!(read(Command::History(command)), Read::History(history));
     }
 
-    let (key, call, _) = query(Command::Sync(SyncQuery { rev: Rev::new(3), limit: Some(2), previews: false }));
-    assert_eq!((key, call), (of_me, Call::Sync(SyncRead { user: ME, after: Rev::new(3), limit: 2 })));
+    let sync = read(Command::Sync(SyncQuery { rev: Rev::new(3), limit: Some(2), previews: false }));
+    assert_eq!(sync, Read::Sync { read: SyncRead { user: ME, after: Rev::new(3), limit: 2 }, previews: false });
+    let blocks = read(Command::Blocks(ListBlocks { after: None, limit: Some(5) }));
+    assert_eq!(blocks, Read::Blocks(BlocksRead { user: ME, after: None, limit: 5 }));
+}
 
-    let (key, call, _) = query(Command::Blocks(ListBlocks { after: None, limit: Some(5) }));
-    assert_eq!((key, call), (of_me, Call::Blocks(BlocksRead { user: ME, after: None, limit: 5 })));
-
+#[test]
+fn a_profile_change_and_typing_name_their_user_and_session() {
     let change = ProfileChange {
         name: Some("Me".into()),
         avatar_url: Some(String::new()),
@@ -237,17 +236,8 @@ fn each_query_is_routed_to_the_owner_of_its_conversation_or_user() {
         fields: Default::default(),
     };
     let (key, call, _) = query(Command::SetProfile(change));
-    assert_eq!((key, call), (of_me, Call::SetProfile(set)));
+    assert_eq!((key, call), (Key::User(ME), Call::SetProfile(set)));
 
-    let profiles = Command::Profiles(ProfileQuery { user_ids: vec![ME, OTHER] });
-    let work = Work::Profiles(vec![ME, OTHER]);
-    assert_eq!(
-        planned(profiles),
-        Planned::Query(Query {
-            work,
-            asked: ReplyContext::Profiles { reader: ME, copies: None, shared: Vec::new(), team: None }
-        })
-    );
     let typing = SetTyping { conversation_id: GROUP, typing: true };
     let want = Typing { conversation: GROUP, user: ME, origin: Some(SESSION), typing: true };
     assert_eq!(planned(Command::Typing(typing)), Planned::Typing(want));
@@ -316,14 +306,14 @@ fn every_refusal_has_its_documented_error() {
         let failed = || Outcome::Failed(Failure::Refused(refusal.clone()));
         let Planned::Ordered(ordered) = planned(Command::Send(send())) else { panic!() };
         assert_eq!(ordered.reply(failed()), Reply::Error(error.clone()));
-        assert_eq!(ReplyContext::Sync.reply(failed()), Reply::Error(error));
+        assert_eq!(ReplyContext::OwnProfile.reply(failed()), Reply::Error(error));
     }
     assert_eq!(error_of(Failure::Hold(HoldReason::NoOwner)).code, ErrorCode::Unavailable);
 }
 
 #[test]
 fn an_answer_of_the_wrong_type_becomes_an_internal_error() {
-    let Reply::Error(error) = ReplyContext::Sync.reply(Outcome::Answered(CallReply::Detach)) else { panic!() };
+    let Reply::Error(error) = ReplyContext::OwnProfile.reply(Outcome::Answered(CallReply::Detach)) else { panic!() };
     assert_eq!(error.code, ErrorCode::Internal);
 }
 

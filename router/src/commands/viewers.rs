@@ -4,24 +4,30 @@
 use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::cluster::{Call, CallReply, Reader, Refusal, RoomRules, ThreadRead, call};
+use tertulia_wire::cluster::{
+    Reader, Refusal, RoomRules,
+    call::{self, Request},
+};
 
 use super::{Failure, Steps};
 
 const NOT_FOUND: Failure = Failure::Refused(Refusal::NotFound);
 
 impl Steps<'_> {
-    /// Repeats a call that was refused as `NotFound`, if it is a read by a room's viewer.
-    pub(super) async fn repeat_as_viewer(&self, key: Key, mut call: Call) -> Result<CallReply, Failure> {
-        let (room, reader) = match &mut call {
-            Call::History(read) | Call::Thread(ThreadRead { history: read, .. }) => {
-                (read.conversation, &mut read.reader)
+    /// Asks the conversation's owner. If the reader is no member, it asks again for them as a viewer.
+    pub(super) async fn ask_as_member_or_viewer<R: Request>(
+        &self,
+        conversation: ConversationId,
+        reader: Reader,
+        request: impl Fn(Reader) -> R,
+    ) -> Result<R::Reply, Failure> {
+        let key = Key::Conversation(conversation);
+        match self.ask(key, request(reader)).await {
+            Err(Failure::Refused(Refusal::NotFound)) => {
+                self.ask(key, request(Box::pin(self.viewer(conversation, reader)).await?)).await
             }
-            Call::Conversation(read) => (read.conversation, &mut read.reader),
-            _ => return Err(NOT_FOUND),
-        };
-        *reader = self.viewer(room, *reader).await?;
-        Ok(self.routes.hold(key, &call, self.deadline, self.trace).await.0.into_answer()?)
+            other => other,
+        }
     }
 
     /// The reader as a viewer. Fails as `NotFound` unless the conversation is a room that admits them.

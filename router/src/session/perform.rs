@@ -78,7 +78,7 @@ fn end(mut step: Step, outcome: &Outcome) {
     tracing::debug!(trace_id = step.id(), outcome = outcome.as_str(), "command completed");
 }
 
-/// The name of a job's span: the client command's name for a write, otherwise the cluster call's.
+/// The name of a job's span: the client command's name, or else the cluster call's.
 fn name(job: &Job) -> &'static str {
     match job {
         Job::Attach { .. } => "hello",
@@ -86,15 +86,13 @@ fn name(job: &Job) -> &'static str {
         Job::WatchRoom(_) => "room:watch",
         Job::Watch(_) => "presence:subscribe",
         Job::Unwatch(_) => "presence:unsubscribe",
-        Job::Hold(Work::Profiles(_) | Work::KnownProfiles { .. }) => "profile:get",
         Job::Hold(Work::Screened(screened)) => screened.append.action.command(),
         Job::Hold(Work::ScreenedProfile(_)) => CallKind::SetProfile.as_str(),
         Job::Hold(Work::WithPeople(append)) => append.action.command(),
         Job::Hold(Work::IdleDelivery(_)) => "dm:delivered",
         Job::Hold(Work::Barred(_)) => CallKind::Live.as_str(),
-        Job::Hold(Work::List { work, .. }) => work.command(),
+        Job::Hold(Work::Read { read, .. }) => read.command(),
         Job::Hold(Work::Texts(_)) => CallKind::UserTexts.as_str(),
-        Job::Hold(Work::HistoryBatch { .. }) => "history:batch",
         Job::Attempt { routed: Routed { call, .. }, .. } | Job::Hold(Work::Call(Routed { call, .. })) => match call {
             Call::Append(append) => append.action.command(),
             call => call.kind().as_str(),

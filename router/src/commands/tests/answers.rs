@@ -3,6 +3,7 @@
 use std::assert_matches;
 
 use super::*;
+use crate::commands::reply::{conversation_info, history_page, member_page, sync_page};
 
 fn appended(record: Option<EventRecord>) -> Outcome {
     Outcome::Answered(CallReply::Append(Appended {
@@ -107,8 +108,8 @@ fn the_ack_of_a_non_message_event_is_built_from_the_committed_record() {
     }
 }
 
-fn conversation_record(view: ConversationView) -> Outcome {
-    Outcome::Answered(CallReply::Conversation(ConversationRecord {
+fn conversation_record(view: ConversationView) -> ConversationRecord {
+    ConversationRecord {
         is_follower: false,
         view,
         created_by: OTHER,
@@ -117,16 +118,14 @@ fn conversation_record(view: ConversationView) -> Outcome {
         role: Role::Member,
         last_seq: Seq::new(9),
         settings: Default::default(),
-    }))
+    }
 }
 
 #[test]
 fn conversation_info_has_its_kind_and_the_readers_peer_or_the_group_name() {
-    let info = |view| match (ReplyContext::Conversation { conversation: GROUP, reader: ME })
-        .reply(conversation_record(view))
-    {
-        Reply::Conversation(info) => (info.kind, info.peer_id, info.name),
-        other => panic!("{other:?}"),
+    let info = |view| {
+        let info = conversation_info(GROUP, ME, conversation_record(view));
+        (info.kind, info.peer_id, info.name)
     };
     let pair = |a, b| ConversationView::Direct { pair: DirectPair::new(a, b), blocked: false };
     assert_eq!(info(pair(ME, OTHER)), (ConversationKind::Direct, Some(OTHER), None));
@@ -160,7 +159,7 @@ fn sync_rows_include_the_conversation_kind_and_unread_count() {
     let direct = InboxRow { peer: Some(OTHER), size: GroupSize::Small, name: None, ..row.clone() };
     let rows =
         SyncRows { rows: vec![row, left, direct], rev: Rev::new(2), has_more: true, reset: false, unread_total: 10 };
-    let Reply::SyncPage(page) = ReplyContext::Sync.reply(Outcome::Answered(CallReply::Sync(rows))) else { panic!() };
+    let page = sync_page(rows);
     let seen: Vec<_> = page.conversations.iter().map(|row| (row.kind, row.unread)).collect();
     use ConversationKind::{Direct, Group, LargeGroup};
     assert_eq!(seen, [(LargeGroup, 5), (Group, 0), (Direct, 5)]);
@@ -177,13 +176,7 @@ fn whether_presence_is_shared_is_shown_to_the_user_alone() {
         disabled: false,
         fields: Default::default(),
     };
-    let answer = Outcome::Answered(CallReply::Profiles(vec![record(ME), record(OTHER)]));
-    let Reply::Profiles(list) =
-        (ReplyContext::Profiles { reader: ME, copies: None, shared: Vec::new(), team: None }).reply(answer)
-    else {
-        panic!()
-    };
-    assert_eq!(list.users.iter().map(|it| it.shares_presence).collect::<Vec<_>>(), [Some(false), None]);
+    assert_eq!([ME, OTHER].map(|user| profile(record(user), ME).shares_presence), [Some(false), None]);
     let Reply::Profile(own) = ReplyContext::OwnProfile.reply(Outcome::Answered(CallReply::SetProfile(record(ME))))
     else {
         panic!()
@@ -201,19 +194,16 @@ fn presence_is_answered_for_every_user_that_was_asked_for() {
 }
 
 #[test]
-fn mark_unwatch_block_member_and_history_answers_map_to_replies() {
+fn mark_unwatch_member_and_history_answers_map_to_replies() {
     let answered = |asked: ReplyContext, answer| asked.reply(Outcome::Answered(answer));
     let marked = cluster::Marked { delivered: Seq::new(5), read: Seq::new(4) };
     let want = client::Marked { conversation_id: GROUP, delivered_seq: Seq::new(5), read_seq: Seq::new(4) };
     assert_eq!(answered(ReplyContext::Mark(GROUP), CallReply::Mark(marked)), Reply::Marked(want));
     assert_eq!(answered(ReplyContext::NoPresence, CallReply::UnwatchPresence), Reply::Ok);
-    let blocks = BlocksPage { users: vec![OTHER], has_more: true };
-    let want = BlockList { user_ids: vec![OTHER], has_more: true };
-    assert_eq!(answered(ReplyContext::Blocks, CallReply::Blocks(blocks)), Reply::Blocks(want));
     let (joined_seq, delivered_seq, read_seq) = (Seq::new(1), Seq::new(2), Seq::new(3));
     let one = MemberRecord { user: OTHER, role: Role::Owner, joined_seq, delivered_seq, read_seq };
     let page = MembersPage { members: vec![one], has_more: false };
-    let Reply::MemberPage(page) = answered(ReplyContext::Members(GROUP), CallReply::Members(page)) else { panic!() };
+    let page = member_page(GROUP, page);
     let want = Member { user_id: OTHER, role: RoleName::Owner, joined_seq, delivered_seq, read_seq };
     assert_eq!((page.conversation_id, page.members), (GROUP, vec![want]));
     let body = tertulia_wire::encode_message(&MessageBody { content: Some("hi".into()), ..MessageBody::default() });
@@ -222,6 +212,6 @@ fn mark_unwatch_block_member_and_history_answers_map_to_replies() {
         has_more: false,
         last_seq: Seq::new(4),
     };
-    let Reply::HistoryPage(page) = answered(ReplyContext::History(GROUP), CallReply::History(read)) else { panic!() };
+    let page = history_page(GROUP, &read);
     assert_eq!(page.events.iter().map(|it| it.content.as_deref()).collect::<Vec<_>>(), [Some("hi"), None]);
 }

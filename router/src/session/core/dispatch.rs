@@ -86,10 +86,10 @@ impl Core {
                 self.query(id, kind, ReplyContext::NoPresence, Job::Unwatch(users), now, effects);
                 Ok(())
             }
-            Ok(Planned::Query(Query { work, mut asked })) => {
+            Ok(Planned::Query(Query { work, asked })) => {
                 let screen = self.shared.moderation.screen(&self.restrictions, now.unix_ms);
                 let rooms = self.subscriptions.iter().filter(|it| it.is_in_use()).map(|it| it.room);
-                let work = work.without_strangers(&mut asked, Some(screen), rooms).screened(screen);
+                let work = work.without_strangers(screen, rooms).screened(screen);
                 self.query(id, kind, asked, Job::Hold(work), now, effects);
                 Ok(())
             }
@@ -417,25 +417,17 @@ enum Weight {
 impl Weight {
     const fn of(asked: &ReplyContext) -> Self {
         match asked {
-            ReplyContext::Sync
-            | ReplyContext::History(_)
-            | ReplyContext::HistoryBatch
-            | ReplyContext::Members(_)
-            | ReplyContext::Thread(_)
-            | ReplyContext::Threads(_)
+            ReplyContext::Read { is_large: true }
             | ReplyContext::Streams
-            | ReplyContext::Schedule(_)
             | ReplyContext::Texts(_)
             | ReplyContext::Relayed => Self::Large,
             ReplyContext::Presence(_) | ReplyContext::NoPresence | ReplyContext::ScheduleChange => Self::InTurn,
             ReplyContext::Live => Self::Live,
             ReplyContext::Mark(_)
-            | ReplyContext::Conversation { .. }
-            | ReplyContext::Profiles { .. }
+            | ReplyContext::Read { is_large: false }
             | ReplyContext::WatchRoom
             | ReplyContext::OwnProfile
-            | ReplyContext::SignOut
-            | ReplyContext::Blocks => Self::Small,
+            | ReplyContext::SignOut => Self::Small,
         }
     }
 

@@ -51,9 +51,9 @@ fn finishing_a_page_read_starts_the_next_queued_one() {
     let mut it = Fixture::attached();
     let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false });
     let started: Vec<_> = (0..6).map(|id| it.command(id, &sync)).filter(|effects| !effects.is_empty()).collect();
-    let rows = SyncRows { rows: vec![], rev: Rev::new(1), has_more: false, reset: false, unread_total: 0 };
-    let effects = it.done(ticket(&started[0]), Outcome::Answered(CallReply::Sync(rows)));
-    let [Effect::Reply { id: Some(0), reply: Reply::SyncPage(_) }, Effect::Start { .. }] = &effects[..] else {
+    let page = Outcome::Answered(CallReply::Relay(FramedReply(Box::new(Reply::Ok))));
+    let effects = it.done(ticket(&started[0]), page);
+    let [Effect::Reply { id: Some(0), reply: Reply::Ok }, Effect::Start { .. }] = &effects[..] else {
         panic!("{effects:?}")
     };
 }
@@ -63,7 +63,10 @@ fn history_read_and_presence_commands_start_the_matching_job() {
     let mut it = Fixture::attached();
     let conversation_id = ConversationId::from_u128(8);
     let query = HistoryQuery { conversation_id, after_seq: Some(Seq::new(4)), before_seq: None, limit: Some(10) };
-    assert_matches!(call(&it.command(1, &Command::History(query))), Call::History(_));
+    assert_matches!(
+        &it.command(1, &Command::History(query))[..],
+        [Effect::Start { job: Job::Hold(Work::Read { .. }), .. }]
+    );
     let mark = Mark { conversation_id, seq: Seq::new(4) };
     assert_matches!(call(&it.command(2, &Command::Read(mark))), Call::Mark(_));
     let users = PresenceQuery { user_ids: vec![bob()] };

@@ -18,7 +18,7 @@ use tertulia_wire::{
         ClientInfo, Hello, HistoryQuery, ListBlocks, Mark, PresenceQuery, ProfileChange, SendMessage, SetTyping,
         SyncQuery, encode_commands,
     },
-    cluster::{Action, Append, Appended, Attached, Call, CallReply, Marked, ProfileRecord, Refusal, SyncRows},
+    cluster::{Action, Append, Appended, Attached, Call, CallReply, FramedReply, Marked, ProfileRecord, Refusal},
 };
 
 use super::{
