@@ -112,7 +112,7 @@ impl<S: Start> Driver<S> {
         self.out_bytes += self.out.iter().skip(before).map(|it| it.envelope.len()).sum::<usize>();
         if self.out.len() > before {
             match taken.urgency {
-                Urgency::Receipt => self.delay(self.out.len() - before, 0),
+                Urgency::Presence | Urgency::Receipt => self.delay(taken.urgency, self.out.len() - before, 0),
                 Urgency::Crowd | Urgency::Now => self.output = Output::Due,
             }
         }
@@ -166,8 +166,8 @@ impl<S: Start> Driver<S> {
     }
 
     /// Lets the envelopes that were just queued wait for the next write.
-    fn delay(&mut self, envelopes: usize, replies: u8) {
-        self.output.add_delayable(replies, &self.runner.shared.delay_policy, Instant::now());
+    fn delay(&mut self, urgency: Urgency, envelopes: usize, replies: u8) {
+        self.output.add_delayable(urgency, replies, &self.runner.shared.delay_policy, Instant::now());
         if self.out_bytes >= DELAYED_BYTES_MAX {
             self.output = Output::Due;
         } else if self.output != Output::Due {
@@ -365,7 +365,7 @@ impl<S: Start> Transport<S> for Driver<S> {
             Write::DelayableReply { envelope, .. } => {
                 self.out_bytes += envelope.len();
                 self.out.push_back(envelope.into());
-                self.delay(1, 1);
+                self.delay(Urgency::Receipt, 1, 1);
             }
             Write::Ping => self.ping = true,
             Write::Close(code) => self.closing = Some(Closing::new(code)),
@@ -415,8 +415,8 @@ impl<S: Start> Future for Driver<S> {
         if this.blocked.is_none() && this.next_kind().is_some() {
             cx.waker().wake_by_ref();
         }
-        if this.output.delayed_until().is_some() {
-            this.runner.push_queue.sleep_through_receipts();
+        if let Some(until) = this.output.delayed_until() {
+            this.runner.push_queue.sleep_through(this.runner.shared.delay_policy.can_wait_for(until, Instant::now()));
         }
         // Free the vector: its minimum capacity of four effects would be a third of an idle session's memory.
         this.runner.effects = Vec::new();

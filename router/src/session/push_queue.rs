@@ -53,8 +53,8 @@ struct State {
     queued_bytes: usize,
     /// The urgency of the most urgent queued push.
     urgency: Urgency,
-    /// Receipts do not wake the session's task: its timer will.
-    sleeps_through_receipts: bool,
+    /// Pushes up to this urgency do not wake the session's task: its timer will.
+    sleeps_through: Option<Urgency>,
     /// The client wants only its own user's receipts.
     omits_receipts: bool,
     resync: Option<ResyncReason>,
@@ -70,6 +70,12 @@ struct State {
     watches: Option<Box<Watches>>,
     /// Whether flags were pushed since the last attach began. The flags in its answer are then stale.
     flags_pushed: bool,
+}
+
+impl State {
+    fn lets_wait(&self, urgency: Urgency) -> bool {
+        Some(urgency) <= self.sleeps_through && self.queued_bytes < DELAYED_BYTES_MAX
+    }
 }
 
 struct Details {
@@ -148,7 +154,7 @@ impl PushQueue {
                 state.urgency = state.urgency.max(urgency);
                 state.pushes.push_back(push);
                 let may_wait = match urgency {
-                    Urgency::Receipt => state.sleeps_through_receipts && state.queued_bytes < DELAYED_BYTES_MAX,
+                    Urgency::Presence | Urgency::Receipt => state.lets_wait(urgency),
                     Urgency::Crowd => state.queued_bytes < self.queue_bytes_max / 2,
                     Urgency::Now => false,
                 };
@@ -210,29 +216,34 @@ impl PushQueue {
     /// Queues a push such as typing, which is dropped without a `resync` if the client is behind.
     pub fn push_ephemeral(&self, envelope: Bytes) -> Pushed {
         let mut state = self.state.lock();
-        let outcome = self.queue_ephemeral(&mut state, envelope);
+        let outcome = self.queue_ephemeral(&mut state, envelope, Urgency::Now);
         drop(state);
         self.wake_after(outcome)
     }
 
     /// Queues a presence push as ephemeral, and records the state as sent if it fits.
     pub fn push_presence(&self, presence: &Presence, envelope: Bytes) -> Pushed {
+        // A user who hides their presence, as by a block, appears offline without a time. That must not wait.
+        let urgency = if presence.online || presence.last_seen_ms.is_some() { Urgency::Presence } else { Urgency::Now };
         let mut state = self.state.lock();
-        let outcome = self.queue_ephemeral(&mut state, envelope);
+        let outcome = self.queue_ephemeral(&mut state, envelope, urgency);
         if let (Pushed::Queued, Some(watches)) = (outcome, &mut state.watches) {
             watches.record_sent(presence);
+        }
+        if state.lets_wait(urgency) {
+            return outcome;
         }
         drop(state);
         self.wake_after(outcome)
     }
 
-    fn queue_ephemeral(&self, state: &mut State, envelope: Bytes) -> Pushed {
+    fn queue_ephemeral(&self, state: &mut State, envelope: Bytes, urgency: Urgency) -> Pushed {
         let cost = envelope.len() + PUSH_OVERHEAD_BYTES;
         if state.resync.is_some() || state.queued_bytes + cost > self.queue_bytes_max / EPHEMERAL_SHARE {
             return Pushed::Dropped;
         }
         state.queued_bytes += cost;
-        state.urgency = Urgency::Now;
+        state.urgency = state.urgency.max(urgency);
         state.pushes.push_back(envelope.into());
         Pushed::Queued
     }
@@ -414,9 +425,9 @@ impl PushQueue {
         self.waker.register(waker);
     }
 
-    /// Stops receipts from waking the session's task until the next [`take`](Self::take), because its delay timer will.
-    pub fn sleep_through_receipts(&self) {
-        self.state.lock().sleeps_through_receipts = true;
+    /// Stops pushes up to this urgency from waking the session's task until the next [`take`](Self::take), because its delay timer will.
+    pub fn sleep_through(&self, urgency: Urgency) {
+        self.state.lock().sleeps_through = Some(urgency);
     }
 
     /// Moves up to `bytes_max` of pushes into `into`, and at least one unless `bytes_max` is 0. A `resync` is returned
@@ -431,7 +442,7 @@ impl PushQueue {
             into.push_back(push);
         }
         let urgency = if state.pushes.is_empty() { std::mem::take(&mut state.urgency) } else { state.urgency };
-        state.sleeps_through_receipts = false;
+        state.sleeps_through = None;
         let resync = if bytes_max > 0 && state.pushes.is_empty() {
             // A burst must not hold its memory for as long as the session lives.
             state.pushes.shrink_to(IDLE_CAPACITY);

@@ -121,7 +121,16 @@ fn deferrable_pushes_wake_a_session_only_above_a_size_threshold() {
         slot.push_with(envelope, urgency);
         wakes.0.swap(0, Ordering::Relaxed) == 1
     };
-    slot.sleep_through_receipts();
+    let presence_wakes = |online, last_seen_ms| {
+        slot.register(&wakes.clone().into());
+        slot.push_presence(&Presence { user: UserId::from_u128(1), online, last_seen_ms }, envelope());
+        wakes.0.swap(0, Ordering::Relaxed) == 1
+    };
+    slot.sleep_through(Urgency::Presence);
+    assert!(!presence_wakes(true, None) && !presence_wakes(false, Some(5)));
+    assert!(presence_wakes(false, None), "hidden");
+    assert!(wakes_for(envelope(), Urgency::Receipt));
+    slot.sleep_through(Urgency::Receipt);
     let urgencies = [Urgency::Receipt, Urgency::Crowd, Urgency::Now];
     assert_eq!(urgencies.map(|it| wakes_for(envelope(), it)), [false, false, true]);
     assert!(wakes_for(vec![0; DELAYED_BYTES_MAX].into(), Urgency::Receipt));
