@@ -4,6 +4,7 @@
 -- earlier messages, members' standings, and cursors that moved. At most one row of each conversation, member and standing.
 -- The caller assigned ids and seqs from its memory; where that was stale, or an event is a duplicate, a unique index
 -- stops it and the whole batch is refused with TT002: the caller then looks closer. Call it in autocommit only.
+-- An event's flags: 1 for on_behalf, 2 for silent, 4 for a sender who is no member, 8 for keeps_unread.
 CREATE OR REPLACE FUNCTION commit_events(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     c_slot integer[], c_id uuid[], c_kind smallint[], c_lo uuid[], c_hi uuid[], c_name text[], c_members bigint[],
@@ -15,7 +16,7 @@ CREATE OR REPLACE FUNCTION commit_events(
     s_slot integer[], s_conversation uuid[], s_user uuid[], s_id uuid[], s_delivered bigint[], s_read bigint[],
     s_read_message_no bigint[], s_blocks boolean[],
     k_slot integer[], k_consumer text[], k_event uuid[],
-    c_settings bytea[]
+    c_settings bytea[], e_flags smallint[]
 ) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     has_targets constant boolean := 0 < ANY (e_target_seq);
@@ -49,14 +50,21 @@ BEGIN
     END IF;
     IF cardinality(e_slot) > 0 THEN
         INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
-                           target_seq, target_id, body, reply_count, voter_count)
-            SELECT e.*, CASE WHEN e.kind = @message THEN 0 END, CASE WHEN e.kind = @message THEN 0 END
+                           target_seq, target_id, body, reply_count, voter_count, on_behalf, silent, keeps_unread)
+            SELECT e.slot, e.conversation, e.seq, e.id, e.message_no, e.kind, e.sender, e.at, e.temp_id, e.hash, e.target_seq, e.target, e.body,
+                   CASE WHEN e.kind = @message THEN 0 END, CASE WHEN e.kind = @message THEN 0 END, e.flags & 1 > 0, e.flags & 2 > 0, e.flags & 8 > 0
             FROM unnest(e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind, e_sender, e_at, e_temp_id, e_hash,
-                        e_target_seq, e_target, e_body) AS e (slot, conversation, seq, id, message_no, kind)
+                        e_target_seq, e_target, e_body, e_flags)
+                AS e (slot, conversation, seq, id, message_no, kind, sender, at, temp_id, hash, target_seq, target, body, flags)
             ON CONFLICT DO NOTHING;
         GET DIAGNOSTICS inserted = ROW_COUNT;
         IF inserted <> cardinality(e_slot) THEN
             RAISE EXCEPTION USING ERRCODE = 'TT002', MESSAGE = 'a duplicate or a stale seq';
+        END IF;
+        IF 4 <= ANY (e_flags) THEN
+            INSERT INTO involvement SELECT e.slot, e.sender, e.conversation
+                FROM unnest(e_slot, e_sender, e_conversation, e_flags) AS e (slot, sender, conversation, flags)
+                WHERE e.flags & 4 > 0 ON CONFLICT DO NOTHING;
         END IF;
         -- Edits and deletions. With the slot as a parameter, an UPDATE would plan and lock every partition.
         -- A shadowed edit changes only a shadowed message.
@@ -113,8 +121,35 @@ BEGIN
     END IF;
 END $$;
 
--- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent, 4 for a sender who is no member,
--- 8 for keeps_unread.
+-- Nodes of 0.6.0 call these two in one statement, during an upgrade.
+CREATE OR REPLACE FUNCTION commit_events(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    c_slot integer[], c_id uuid[], c_kind smallint[], c_lo uuid[], c_hi uuid[], c_name text[], c_members bigint[],
+    c_large boolean[], c_by uuid[], c_at bigint[],
+    m_slot integer[], m_conversation uuid[], m_user uuid[], m_role smallint[], m_joined bigint[], m_left bigint[],
+    e_slot integer[], e_conversation uuid[], e_seq bigint[], e_id uuid[], e_message_no bigint[], e_kind smallint[],
+    e_sender uuid[], e_at bigint[], e_temp_id text[], e_hash bigint[], e_target_seq bigint[], e_target uuid[], e_body bytea[],
+    r_slot integer[], r_conversation uuid[], r_message_seq bigint[], r_user uuid[], r_emoji text[], r_add boolean[],
+    s_slot integer[], s_conversation uuid[], s_user uuid[], s_id uuid[], s_delivered bigint[], s_read bigint[],
+    s_read_message_no bigint[], s_blocks boolean[],
+    k_slot integer[], k_consumer text[], k_event uuid[],
+    c_settings bytea[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM commit_events(
+        p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs,
+        c_slot, c_id, c_kind, c_lo, c_hi, c_name, c_members,
+        c_large, c_by, c_at,
+        m_slot, m_conversation, m_user, m_role, m_joined, m_left,
+        e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind,
+        e_sender, e_at, e_temp_id, e_hash, e_target_seq, e_target, e_body,
+        r_slot, r_conversation, r_message_seq, r_user, r_emoji, r_add,
+        s_slot, s_conversation, s_user, s_id, s_delivered, s_read,
+        s_read_message_no, s_blocks,
+        k_slot, k_consumer, k_event,
+        c_settings, array_fill(0::smallint, ARRAY[cardinality(e_slot)]));
+END $$;
+
 CREATE OR REPLACE FUNCTION flag_events(e_slot integer[], e_conversation uuid[], e_seq bigint[], e_flags smallint[])
 RETURNS void LANGUAGE plpgsql AS $$
 BEGIN

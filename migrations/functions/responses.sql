@@ -89,6 +89,7 @@ DECLARE
     message record;
     emojis  text[];
     changes integer[];
+    totals  integer[];
     voters  integer;
 BEGIN
     FOR x IN SELECT e.*, r.* FROM (
@@ -102,8 +103,9 @@ BEGIN
                      WITH ORDINALITY AS r (to_conversation, to_seq, user_id, emoji, is_added, place) GROUP BY 1, 2) r
                  ON (r.to_conversation, r.to_seq) = (e.conversation, e.seq)
     LOOP
-        EXECUTE format('SELECT kind = @message AS is_shown, deleted_at_ms IS NULL AS is_there, reply_count IS NOT NULL AS is_counted, poll_round '
-                       'FROM event_s%s WHERE conversation_id = $1 AND seq = $2', x.slot) INTO message USING x.conversation, x.seq;
+        SELECT e.kind = @message AS is_shown, e.deleted_at_ms IS NULL AS is_there, e.reply_count, e.voter_count, e.reaction_emojis,
+               e.reaction_counts, e.poll_round
+            INTO message FROM event_at(x.slot, x.conversation, x.seq) e;
         SELECT NULL, NULL, 0 INTO emojis, changes, voters;
         IF message.is_there IS NOT true AND x.events > x.replies THEN
             -- It was emptied after the reactions had been decided.
@@ -113,14 +115,15 @@ BEGIN
                 FROM change_reactions(x.slot, x.conversation, x.seq, message.poll_round, x.users, x.emojis, x.added);
         END IF;
         CONTINUE WHEN message.is_shown IS NOT true OR emojis IS NULL AND x.replies = 0;
-        IF message.is_counted THEN
-            EXECUTE format($q$
-                UPDATE event_s%s SET reply_count = reply_count + $3, voter_count = voter_count + $4, (reaction_emojis, reaction_counts) = (
-                    SELECT array_agg(g.emoji ORDER BY g.emoji), array_agg(g.n ORDER BY g.emoji)
-                    FROM (SELECT c.emoji COLLATE "C", sum(c.n) AS n FROM unnest(reaction_emojis || $5, reaction_counts || $6) AS c (emoji, n)
-                          GROUP BY 1 HAVING sum(c.n) > 0) g)
-                WHERE conversation_id = $1 AND seq = $2
-            $q$, x.slot) USING x.conversation, x.seq, x.replies, voters, emojis, changes;
+        IF message.reply_count IS NOT NULL THEN
+            -- The content lock keeps the counts as they were read. The UPDATE is planned at each call, so it only assigns.
+            SELECT array_agg(g.emoji ORDER BY g.emoji), array_agg(g.n ORDER BY g.emoji) INTO emojis, totals
+                FROM (SELECT c.emoji COLLATE "C", sum(c.n)::integer AS n
+                      FROM unnest(message.reaction_emojis || emojis, message.reaction_counts || changes) AS c (emoji, n)
+                      GROUP BY 1 HAVING sum(c.n) > 0) g;
+            EXECUTE format('UPDATE event_s%s SET reply_count = $3, voter_count = $4, reaction_emojis = $5, reaction_counts = $6 '
+                           'WHERE conversation_id = $1 AND seq = $2', x.slot)
+                USING x.conversation, x.seq, message.reply_count + x.replies, message.voter_count + voters, emojis, totals;
         ELSE
             PERFORM count_responses(x.slot, x.conversation, x.seq, x.events + few_responses());
         END IF;

@@ -185,10 +185,12 @@ pub async fn run(
         }
         // Drain the whole channel into the fair queue. In the channel, a busy conversation delays all others.
         let waiting = (0..queue.len()).map_while(|_| queue.try_recv().ok());
+        let mut has_events = false;
         for queued in received.drain(..).chain(waiting) {
+            has_events |= matches!(queued.request, Request::Append(_));
             committer.accept(queued);
         }
-        for command in committer.marks.take_due(Instant::now()) {
+        for command in committer.marks.take_due(Instant::now(), has_events) {
             committer.enqueue(command);
         }
         for (slot, append) in committer.log.abandoned_answers(clock::unix_ms()) {

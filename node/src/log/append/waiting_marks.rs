@@ -1,8 +1,8 @@
 //! Collects watermarks, so that many share one commit and one delivery. Pure.
 //!
-//! Marks get at most one commit in each interval. With 100 ms, Ana's read at 0 ms is committed at once. Bea's at 10 ms
-//! and Cai's at 60 ms share a commit at 100 ms, and their replies follow it. They do not go with the commits of
-//! messages in between, which would then lose their cheaper statement.
+//! Marks get one commit of their own in each interval. With 100 ms, Ana's read at 0 ms is committed at once. Bea's at 10 ms
+//! and Cai's at 60 ms share a commit at 100 ms, or that of a message from 75 ms on. Their replies follow it. They do not go
+//! with earlier messages, which would all lose their cheaper statement.
 
 use std::{mem, time::Duration};
 
@@ -30,8 +30,10 @@ impl<T> WaitingMarks<T> {
         (!self.marks.is_empty()).then_some(self.not_before)
     }
 
-    pub fn take_due(&mut self, now: Instant) -> Vec<T> {
-        if self.due_at().is_some_and(|at| at <= now) {
+    /// `has_company`: other commands are about to be committed.
+    pub fn take_due(&mut self, now: Instant, has_company: bool) -> Vec<T> {
+        let early = if has_company { self.interval / 4 } else { Duration::ZERO };
+        if self.due_at().is_some_and(|at| at <= now + early) {
             self.not_before = now + self.interval;
         } else if self.marks.len() < self.batch_max {
             return Vec::new();
@@ -52,7 +54,7 @@ mod tests {
 
     fn offer(marks: &mut WaitingMarks<u32>, mark: u32, now: Instant) -> Vec<u32> {
         marks.push(mark);
-        marks.take_due(now)
+        marks.take_due(now, false)
     }
 
     #[test]
@@ -62,8 +64,18 @@ mod tests {
         assert_eq!(offer(&mut marks, 0, now), [0]);
         assert_eq!([1, 2, 3, 4].map(|mark| offer(&mut marks, mark, now)), [vec![], vec![], vec![1, 2, 3], vec![]]);
         assert_eq!(marks.due_at(), Some(now + INTERVAL));
-        assert_eq!(marks.take_due(now + INTERVAL), [4]);
+        assert_eq!(marks.take_due(now + INTERVAL, false), [4]);
         assert_eq!(marks.due_at(), None);
+    }
+
+    #[test]
+    fn marks_that_are_nearly_due_go_with_other_commands() {
+        let now = Instant::now();
+        let mut marks = WaitingMarks::new(INTERVAL, 3, now);
+        assert_eq!([0, 1].map(|mark| offer(&mut marks, mark, now)), [vec![0], vec![]]);
+        let taken = [(2, true), (3, false), (3, true)]
+            .map(|(quarters, has_company)| marks.take_due(now + quarters * INTERVAL / 4, has_company));
+        assert_eq!(taken, [vec![], vec![], vec![1]]);
     }
 
     #[test]

@@ -10,8 +10,7 @@ use crate::store::{Consumer, MemberKey, column, conversation_column, event_colum
 
 pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
      $17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27,$28,$29,$30,$31,$32,$33,$34,$35, $36,$37,$38,$39,$40,$41, \
-     $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52, $53), \
-     CASE WHEN 0 < ANY ($54::smallint[]) THEN flag_events($23, $24, $25, $54) END, \
+     $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52, $53,$54), \
      CASE WHEN $55::bool IS NOT NULL THEN commit_journal($1, $2, $55, $56, $57, $58,$59,$60,$61,$62,$63,$64) END";
 
 /// The fast path for a batch of only new messages, as most are. A unique index rejects duplicates.
@@ -64,7 +63,7 @@ pub struct NewEvent {
 }
 
 impl NewEvent {
-    /// The event's flags as the bit mask that the SQL function `flag_events` expects.
+    /// The event's flags as the bit mask that the SQL function `commit_events` expects.
     fn flags(&self) -> i16 {
         i16::from(!self.record.is_reading())
             + 2 * i16::from(self.record.is_silent())
