@@ -2,6 +2,7 @@
 //!
 //! A periodic statement can fall into any one attempt, so the cheapest of a few counts.
 
+mod actions;
 mod reads;
 mod stage;
 
