@@ -112,7 +112,8 @@ async fn inbox_rows_are_read_back_as_written() {
     let page = store.sync_page(SLOT, EPOCH, ANA, Rev::new(1), 2).await.expect("the store answers");
     let revs: Vec<u64> = page.rows.iter().map(|row| row.rev.get()).collect();
     assert_eq!((revs, page.has_more, page.rev), (vec![2, 3], true, Rev::new(5)));
-    assert_eq!((&page.large, page.unread), (&vec![large], 3), "of the one that she is in and that is small");
+    let large_rows = Vec::from_iter(page.large.iter().map(|it| &it.row));
+    assert_eq!((large_rows, page.unread), (vec![&large], 3), "of the one that she is in and that is small");
     let page = store.sync_page(SLOT, EPOCH, ANA, Rev::new(3), 2).await.expect("the store answers");
     assert_eq!((page.rows.len(), page.has_more), (1, false));
     assert_eq!(page.rows[0].row, gone_large, "who is no longer in it is not told of it anew");

@@ -12,6 +12,7 @@ mod genesis;
 mod import;
 mod inspection;
 mod keys;
+mod large_groups;
 mod lists;
 mod lost_events;
 mod mailboxes;

@@ -13,10 +13,7 @@ use tertulia_wire::{
     limits::{APP_VERSION_BYTES, DEVICE_TOKEN_BYTES},
 };
 
-use super::{
-    Shared,
-    mailboxes::{unread_rows, unread_total},
-};
+use super::{Shared, large_groups::unread_total, mailboxes::unread_rows};
 use crate::{
     cluster::slots::Serving,
     errors,

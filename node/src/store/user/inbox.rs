@@ -147,7 +147,7 @@ pub struct InboxPage {
     /// Whether more rows follow this page.
     pub has_more: bool,
     /// The rows of all the user's large groups, in no particular order.
-    pub large: Vec<InboxRow>,
+    pub large: Vec<StoredInboxRow>,
     /// The newest rev of the mailbox.
     pub rev: Rev,
     /// The unread count of all rows except the large groups'.
@@ -236,8 +236,7 @@ impl Store {
         let ids: Vec<ConversationId> = plan.rows.iter().map(|(id, _)| id).chain(&plan.large).copied().collect();
         let mut stored = self.inbox_rows(slot, epoch, user, &ids).await?;
         let rows: Option<_> = plan.rows.iter().map(|(id, rev)| stored.remove(id).filter(|it| it.rev == *rev)).collect();
-        let large: Option<_> =
-            plan.large.iter().map(|id| Some(stored.remove(id).filter(|it| it.rev <= plan.rev)?.row)).collect();
+        let large: Option<_> = plan.large.iter().map(|id| stored.remove(id).filter(|it| it.rev <= plan.rev)).collect();
         let PagePlan { has_more, rev, unread, .. } = plan;
         Ok(rows.zip(large).map(|(rows, large)| InboxPage { rows, has_more, large, rev, unread }))
     }
@@ -302,7 +301,7 @@ fn inbox_page(found: &[Row], limit: u32) -> Result<InboxPage, StoreError> {
     for row in found {
         match row.try_get::<_, Option<bool>>(3)? {
             Some(false) => rows.push(inbox_row(row, 4)?),
-            Some(true) => large.push(inbox_row(row, 4)?.row),
+            Some(true) => large.push(inbox_row(row, 4)?),
             None => {}
         }
     }

@@ -333,3 +333,32 @@ async fn large_group_members_receive_only_permitted_events_and_in_order() {
     }
     cluster.assert_no_errors();
 }
+
+#[tokio::test]
+async fn a_user_in_very_many_large_groups_gets_them_in_pages() {
+    const GROUPS: usize = 620;
+    const PAGE: u32 = 100;
+    let cluster = Cluster::builder().long_timeouts().without_pings().set("node.fanout_limit", 2).start().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let (members, mut groups) = ([cluster.login("bruno").await.user, absent(0)], BTreeSet::new());
+    for number in 0..GROUPS {
+        groups.insert(ana.create(&number.to_string(), "a group", &members).await.conversation_id);
+    }
+    let mut bruno = Actor::connect(&cluster, 1, "bruno", Transport::NativeJson).await;
+    let rev = eventually("every group in the list", async || {
+        let (mut rev, mut listed) = (Rev::ZERO, BTreeSet::new());
+        loop {
+            let page = bruno.sync_page(rev, Some(PAGE)).await;
+            assert!(page.conversations.len() <= PAGE as usize + if page.has_more { 0 } else { 500 });
+            listed.extend(page.conversations.iter().map(|row| row.conversation_id));
+            rev = page.rev;
+            if !page.has_more {
+                return (listed == groups).then_some(rev);
+            }
+        }
+    })
+    .await;
+    let unchanged = bruno.sync_page(rev, Some(PAGE)).await;
+    assert_eq!((unchanged.conversations.len(), unchanged.has_more), (500, false));
+    cluster.assert_no_errors();
+}
