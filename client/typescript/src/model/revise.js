@@ -99,7 +99,7 @@ function edited(message, event) {
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
   // The edit names its own sender, who can be the back end.
-  if (content.forwarded_from) content.forwarded_from = { ...content.forwarded_from, sender_id: message.sender_id };
+  if (content.forwarded_from) content.forwarded_from = message.forwarded_from ?? content.forwarded_from;
   return { ...omit(message, CONTENT), ...pick(message, BACK_END_FIELDS), ...content, ...voided(message), edited_at_ms: event.created_at_ms };
 }
 
