@@ -127,9 +127,9 @@ async fn differing_sql_functions_are_replaced_unless_the_schema_is_newer() {
     let store = Owner::take(&cluster, writer(1, 1), 1).await.store;
     let sql = cluster.sql(1).await;
     let are_replaced = async || -> bool {
-        sql.batch_execute("DROP FUNCTION commit_events; COMMENT ON FUNCTION slot_parents IS 'other'").await.unwrap();
+        sql.batch_execute("DROP FUNCTION commit_mailboxes; COMMENT ON FUNCTION slot_parents IS 'other'").await.unwrap();
         store.prepare(stamp()).await.unwrap();
-        sql.query_one("SELECT to_regproc('commit_events') IS NOT NULL", &[]).await.unwrap().get(0)
+        sql.query_one("SELECT to_regproc('commit_mailboxes') IS NOT NULL", &[]).await.unwrap().get(0)
     };
     assert!(are_replaced().await);
     let later = "INSERT INTO tertulia_schema_history SELECT 99, name, applied_on, checksum FROM tertulia_schema_history LIMIT 1";
