@@ -45,6 +45,8 @@ pub struct Conversation {
     /// For a keyed direct conversation: whether the same users' conversation without a key is blocked. Set before each
     /// decision.
     pub pair_is_blocked: bool,
+    /// When the back end last opened this direct conversation; zero if that was before it was loaded.
+    pub opened_at_ms: i64,
     pub settings: Open<ConversationSettings>,
     pub last_messages: Option<Box<LastMessages>>,
     pub audience_pace: AudiencePace,
@@ -113,6 +115,7 @@ impl Conversation {
             message_no: MessageNo::ZERO,
             existence: Existence::Provisional,
             pair_is_blocked: false,
+            opened_at_ms: 0,
             settings: Open::default(),
             last_messages: None,
             audience_pace: AudiencePace::default(),
@@ -157,6 +160,7 @@ impl Conversation {
             deleted_seq: stored.deleted_seq,
             existence: Existence::Stored,
             pair_is_blocked: false,
+            opened_at_ms: 0,
             settings,
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,

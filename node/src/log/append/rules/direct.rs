@@ -10,6 +10,9 @@ use super::{
     deletion, teams, update,
 };
 
+/// For this long after an opening, the users' mailboxes may not yet say that they are contacts.
+const OPENING_SPREADS_MS: i64 = 10_000;
+
 /// Checks that users may start this kind of conversation. The refusal does not reveal whether the other user exists,
 /// blocks the sender, or had a conversation with the sender before.
 pub fn allow_start(config: ConversationsConfig, conversation: &Conversation, append: &Append) -> Result<(), Refusal> {
@@ -44,13 +47,20 @@ pub fn decide(
 /// command afterwards.
 pub fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
+    let now_ms = context.moment.now_ms;
     if has_begun(context.conversation) {
-        return append.is_imported() || append.facts.get().is_some_and(|facts| facts.introduces);
+        let is_repeated = now_ms - context.conversation.opened_at_ms < OPENING_SPREADS_MS;
+        let introduces = append.facts.get().is_some_and(|facts| facts.introduces) && !is_repeated;
+        if !introduces && !append.is_imported() {
+            return false;
+        }
+    } else {
+        teams::assign(context, append);
+        begin(context);
+        deletion::reopen(context, append.sender);
+        context.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
     }
-    teams::assign(context, append);
-    begin(context);
-    deletion::reopen(context, append.sender);
-    context.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
+    context.conversation.opened_at_ms = now_ms;
     true
 }
 

@@ -45,8 +45,8 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
     Processes::Findings, Processes::Facts, Processes::Routers, Rooms::*, Grant, CreateMemorySecret";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
-    Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Rooms::RulesFor, Rooms::Follow, WhoAdds, Personal::Conversations, Processes::Report, \
-    Processes::Check, Processes::Describe, Processes::Monitor";
+    Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Rooms::RulesFor, Rooms::Follow, WhoAdds, Strangers, \
+    Personal::Conversations, Processes::Report, Processes::Check, Processes::Describe, Processes::Monitor";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
     List::Labels, Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
     Processes::Facts";
