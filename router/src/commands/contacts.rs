@@ -22,11 +22,11 @@ impl Steps<'_> {
         Ok([with(WhoAddsMe::Nobody), self.without_contact(adder, with(WhoAddsMe::Contacts)).await?].concat())
     }
 
-    /// Whether one of the two has not accepted the other.
-    pub async fn lack_contact(&self, one: UserId, other: UserId) -> Result<bool, Failure> {
-        let ask = |user, other| self.ask_about(StrangersRead::new(user, vec![other], Approach::Contact));
-        let (first, second) = tokio::try_join!(ask(one, other), ask(other, one))?;
-        Ok(!(first.is_empty() && second.is_empty()))
+    /// Whether both have accepted their direct conversation without a key.
+    pub async fn have_accepted(&self, one: UserId, other: UserId) -> Result<bool, Failure> {
+        let conversation = DirectPair::new(one, other).conversation_id();
+        let ask = |user| self.ask(Key::Conversation(conversation), call::HasWritten { conversation, user });
+        Ok(tokio::try_join!(ask(one), ask(other))? == (true, true))
     }
 
     /// Those of `others` who do not have `user` among their contacts.

@@ -44,6 +44,8 @@ pub async fn open_direct_as_app(
     body: Option<Body<DirectOpening>>,
 ) -> Result<Json<ConversationInfo>, Problem> {
     let DirectOpening { key, settings } = body.map(|body| body.0).unwrap_or_default();
+    // Only the back end begins a conversation with a key.
+    let has_key = key.is_some();
     let opening = OpenDirect::new(DirectPair::new(user_id, other_id), key, settings.unwrap_or_default());
     if user_id == other_id || opening.pair.contains(APP) {
         return Err(Problem::new(ErrorCode::BadRequest, "expected two different users, of whom neither is the app"));
@@ -63,7 +65,7 @@ pub async fn open_direct_as_app(
         let detail = "one of the users was merged into another account; use the id of that account";
         return Err(Problem::new(ErrorCode::Forbidden, detail));
     }
-    let introduces = ask.steps().lack_contact(user_id, other_id).await?;
+    let introduces = !has_key && !ask.steps().have_accepted(user_id, other_id).await?;
     append.facts.change(|facts| (facts.first_user, facts.introduces) = (Some(user_id), introduces));
     if let Err(problem) = ask.steps().append(append).await.map_err(Problem::from)
         && problem.code() != ErrorCode::NoChange

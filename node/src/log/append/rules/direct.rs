@@ -10,8 +10,8 @@ use super::{
     deletion, teams, update,
 };
 
-/// For this long after an opening, the users' mailboxes may not yet say that they are contacts.
-const OPENING_SPREADS_MS: i64 = 10_000;
+/// For this long after an opening, another can arrive whose router had read the log before it.
+const OVERLAP_MS: i64 = 10_000;
 
 /// Checks that users may start this kind of conversation. The refusal does not reveal whether the other user exists,
 /// blocks the sender, or had a conversation with the sender before.
@@ -49,7 +49,7 @@ pub fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
     let now_ms = context.moment.now_ms;
     if has_begun(context.conversation) {
-        let is_repeated = now_ms - context.conversation.opened_at_ms < OPENING_SPREADS_MS;
+        let is_repeated = now_ms - context.conversation.opened_at_ms < OVERLAP_MS;
         let introduces = append.facts.get().is_some_and(|facts| facts.introduces) && !is_repeated;
         if !introduces && !append.is_imported() {
             return false;

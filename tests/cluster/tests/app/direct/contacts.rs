@@ -81,7 +81,8 @@ async fn the_back_end_makes_contacts_by_a_direct_conversation_and_acquaintances_
     assert_eq!(ana.write("/users/gus", "hi").await, "ok");
     assert_eq!(added(&ana, &["gus"]).await, [""; 0]);
     let open = async || app.ok("PUT", "/direct/ana/gus", json!({})).await["last_seq"].take();
-    assert_eq!([open().await, open().await], [2, 2], "opened once, though a user wrote first");
+    let (one, twin) = tokio::join!(open(), open());
+    assert_eq!([one, twin, open().await], [2; 3], "opened once, though a user wrote first");
     assert_eq!(added(&ana, &["gus"]).await, ["gus"]);
 
     let finn = Caller::user(cluster, "finn").await;
