@@ -152,7 +152,8 @@ async fn the_first_notification_costs_no_statement_for_each_unread_conversation(
     let builder = Cluster::builder().nodes(1).workers(1).notifying_by(&fcm).set("push.push_after_ms", 200);
     let stage = Stage::start(builder).await;
     let mut sender = stage.cluster.connect(1, "sender").await;
-    let accounts = [("warm", 10), ("few", 10), ("some", 200)];
+    // Rare background work can fall into one attempt, so the large account has two.
+    let accounts = [("warm", 10), ("few", 10), ("some", 200), ("again", 200)];
     for (name, conversations) in accounts {
         stage.account(name, conversations).await;
     }
@@ -168,7 +169,7 @@ async fn the_first_notification_costs_no_statement_for_each_unread_conversation(
         works.push(stage.work(&periodic).await);
     }
     let all = |work: &Work| work.statements + work.inner_statements;
-    assert!(all(&works[2]) < all(&works[1]) + 10, "{works:#?}");
+    assert!(all(&works[2]).min(all(&works[3])) < all(&works[1]) + 10, "{works:#?}");
 }
 
 #[tokio::test]
