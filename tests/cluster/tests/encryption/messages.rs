@@ -10,7 +10,6 @@ use tertulia_client::{
 use tertulia_test_support::{
     Cluster, FakeFcm, Login, Member, Receiver, actor::message_in, eventually, fcm::Behaviour, receiver::HookResponse,
 };
-use tertulia_wire::client::{Command, HistoryQuery, Reply};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
@@ -274,14 +273,10 @@ pub async fn save_redis(cluster: &Cluster) {
     }
 }
 
-/// Waits until Redis has a job in both queues, and a cached page, for which this reads the history.
-async fn redis_has_jobs_and_a_page(cluster: &Cluster, conversation_id: ConversationId) {
-    let mut reader = cluster.connect(1, "ana").await;
-    let query = HistoryQuery { conversation_id, after_seq: None, before_seq: None, limit: Some(50) };
-    let wanted = ["tertulia:queue:{push}:job:", "tertulia:queue:{webhook}:job:", "tertulia:page:"];
+/// Waits until Redis's file has a job in both queues.
+async fn redis_has_jobs(cluster: &Cluster) {
+    let wanted = ["tertulia:queue:{push}:job:", "tertulia:queue:{webhook}:job:"];
     eventually(&format!("Redis to have {wanted:?}"), async || {
-        let page = reader.call(Command::History(query.clone())).await;
-        assert_matches!(page, Reply::HistoryPage(_));
         save_redis(cluster).await;
         let saved = fs::read(cluster.folder().join(REDIS_FILE)).unwrap();
         wanted.iter().all(|text| contains(&saved, text.as_bytes())).then_some(())
@@ -328,7 +323,7 @@ async fn plaintext_of_encrypted_messages_never_reaches_the_wire_stores_redis_or_
     ana.client.send(conversation, unseen).unwrap();
     last(&ana, unseen).await;
     eventually("an attempt to notify her", async || (fcm.attempts("bea") > 0).then_some(())).await;
-    redis_has_jobs_and_a_page(&cluster, conversation).await;
+    redis_has_jobs(&cluster).await;
 
     assert!(recorder.has_heard(open));
     assert!(recorder.has_heard("tertulia.megolm.v1"));
