@@ -20,6 +20,7 @@ mod inbox_writer;
 mod interest;
 mod presence;
 mod pushes;
+pub mod rewind;
 mod sessions;
 mod updates;
 

@@ -16,7 +16,7 @@ use crate::{
     },
     mailbox::{
         Rewind,
-        fold::{Remains, is_empty},
+        rewind::{Remains, is_empty},
     },
 };
 

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     cluster::slots::Serving,
-    mailbox::{FlushScope, Flushed, PageOrder, fold::is_empty},
+    mailbox::{FlushScope, Flushed, PageOrder, rewind::is_empty},
     store::{InboxPage, StoredInboxRow, UnreadRow},
 };
 

@@ -17,7 +17,7 @@ use super::{
     queue::{PersonJob, PersonWork, Rewind},
 };
 use crate::{
-    mailbox::{fold, updates::SessionUpdate},
+    mailbox::{rewind::after_loss, updates::SessionUpdate},
     store::{NameFrom, StoredProfile},
 };
 
@@ -103,7 +103,7 @@ fn rewind(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, rewind: &
     let key = (job.user, rewind.conversation);
     let row = changes.rows.get(&key).map(|(_, row)| row).or_else(|| memory.row(&key).flatten());
     if let Some(row) = row.filter(|row| row.last_event_id == rewind.lost) {
-        let row = fold::after_loss(row, rewind.remains.as_ref());
+        let row = after_loss(row, rewind.remains.as_ref());
         changes.rows.insert(key, (job.slot, row));
     }
 }

@@ -25,7 +25,8 @@ use super::{
     super::{
         RETRY_AFTER_MS,
         delivery::{Budget, Ticket},
-        fold::{EventFacts, Remains},
+        fold::EventFacts,
+        rewind::Remains,
     },
     index::PageOrder,
     memory::Memory,
