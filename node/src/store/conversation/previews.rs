@@ -26,6 +26,8 @@ use crate::store::{
 
 /// How many of a conversation's newest events are looked at. Older unread messages are counted by `message_no`.
 const EVENTS_MAX: u64 = 1000;
+/// The most conversations and unread events of a page whose read is merged with others.
+const NEWS_EVENTS_MAX: u64 = 32;
 const MENTIONERS_MAX: usize = 32;
 
 /// Counts the reader's unread messages after `$8` and up to `$9`, among the newest `$10` events. `$11` asks for the last message
@@ -127,7 +129,12 @@ impl Store {
         // A span is read a second time if an edit or a deletion has outdated its earlier count.
         while !unread.is_empty() {
             let keys = unread.iter().map(|(span, _, earlier)| self.preview_key(user, *span, is_full, earlier.as_ref()));
-            let found = self.ask_alone(Some(user), (Query::Lists, PREVIEW), keys.collect()).await?;
+            let (statement, keys) = ((Query::Lists, PREVIEW), keys.collect());
+            let found = if is_news(spans) {
+                self.ask_merged(statement, keys).await?
+            } else {
+                self.ask_alone(Some(user), statement, keys).await?
+            };
             for (((at, span), as_of, earlier), rows) in std::mem::take(&mut unread).into_iter().zip(found) {
                 let row = rows.first().ok_or(StoreError::Unreadable("preview"))?;
                 if !row.try_get::<_, bool>(0)? {
@@ -163,6 +170,13 @@ impl Store {
         key.push(Value::counter(earlier.map(|it| it.emptyings)));
         key
     }
+}
+
+/// Whether the spans are as short as those of an app that was away for a while, so that other users' reads can wait for them.
+fn is_news(spans: &[ServedSpan]) -> bool {
+    let events =
+        |span: &UnreadSpan| span.last_seq.map_or(EVENTS_MAX, |last| last.get().saturating_sub(span.read_seq.get()));
+    spans.iter().map(|(_, span)| 1 + events(span).min(EVENTS_MAX)).sum::<u64>() <= NEWS_EVENTS_MAX
 }
 
 /// A count without a preview looks for mentions only to keep those of the earlier count current.

@@ -265,7 +265,8 @@ impl Store {
                 return Ok(found);
             }
         }
-        inbox_page(&self.ask_alone(Some(user), (Query::Sync, SYNC), vec![key]).await?[0], limit)
+        // Only a small mailbox is read here, as a rule: a large one has a plan.
+        inbox_page(&self.ask_one((Query::Sync, SYNC), key).await?, limit)
     }
 
     /// The rows of a mailbox below `before`, in order of the newest event, the newest first.
