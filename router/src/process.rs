@@ -41,7 +41,10 @@ use crate::{
     limits::Limits,
     metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
-    session::{self, DelayPolicy, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
+    session::{
+        self, DelayPolicy, Detacher, Drain, Gathering, HeldBytes, Meter, Now, Policy, Registry, RouterInbox, Sessions,
+        Shared,
+    },
 };
 
 /// The limit on the bytes of unanswered commands, across all sessions of a router.
@@ -150,6 +153,7 @@ pub async fn start(
         held,
         meter,
         delay_policy: DelayPolicy::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
+        gathering: Gathering::new(tuning.gather_ms, Now::read()),
         traces: traces.clone(),
     });
     let sessions = Sessions { shared, routes: routes.clone(), registry: registry.clone(), detacher: detacher.clone() };

@@ -227,6 +227,37 @@ async fn a_busy_router_defers_a_typing_reply_until_the_next_push_or_a_timeout() 
 }
 
 #[tokio::test]
+async fn a_busy_router_holds_commands_for_a_moment_and_keeps_their_order() {
+    let cluster = Cluster::start(&["router.gather_ms=100"]).await;
+    let _node = cluster.node(1).await;
+    let mut clients = Vec::new();
+    for number in 0..100 {
+        clients.push(TestClient::sign_in(cluster.router.address, &format!("user-{number}"), Format::Json).await.0);
+    }
+    // Retry, because after a stall of the machine the router is no longer busy.
+    eventually("each of four round trips to wait for its moment", async || {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        let mut sent = Vec::new();
+        for client in &mut clients {
+            sent.push([client.send(&Command::Ping).await, client.send(&Command::Ping).await]);
+        }
+        for (client, ids) in clients.iter_mut().zip(sent) {
+            for id in ids {
+                assert_eq!(client.next().await, Outbound::Reply { id: Some(id), reply: Reply::Pong });
+            }
+        }
+        let began = std::time::Instant::now();
+        for _ in 0..4 {
+            let id = clients[0].send(&Command::Ping).await;
+            clients[0].reply(id).await;
+        }
+        (began.elapsed() >= Duration::from_millis(290)).then_some(())
+    })
+    .await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
 async fn a_node_that_hangs_delays_nobody_at_another() {
     let mut cluster = Cluster::start(&[]).await;
     let (one, two) = (cluster.node(1).await, cluster.node(2).await);

@@ -39,6 +39,7 @@ use self::{renew::Renewals, typing::Throttle, visit::Visit};
 use super::{
     delay::DelayPolicy,
     drain::LeaveSchedule,
+    gather::Gathering,
     held::{HeldBytes, HeldPermit},
     marks::{MarkCall, Marks},
     meter::Meter,
@@ -96,6 +97,7 @@ pub struct Shared {
     pub held: HeldBytes,
     pub meter: Meter,
     pub delay_policy: DelayPolicy,
+    pub gathering: Gathering,
     pub traces: Traces,
 }
 

@@ -44,6 +44,9 @@ const OPENING_WAIT: Duration = Duration::from_millis(50);
 pub(super) struct Driver<S: Start> {
     socket: WebSocket,
     runner: Runner<S>,
+    /// A frame that [waits for other sessions' frames](super::gather), and until when. Later ones stay in the socket.
+    gathered: Option<Box<(Message, Instant)>>,
+    last_frame_at: Option<Instant>,
     /// Encoded envelopes that wait to be written to the client.
     out: VecDeque<Queued>,
     out_bytes: usize,
@@ -72,6 +75,8 @@ impl<S: Start> Driver<S> {
         Self {
             socket,
             runner,
+            gathered: None,
+            last_frame_at: None,
             out: VecDeque::new(),
             out_bytes: 0,
             unwritten: Vec::new(),
@@ -121,13 +126,26 @@ impl<S: Start> Driver<S> {
 
     /// Reads and handles the client's frames. Returns `Some` if the session has ended.
     fn poll_read(&mut self, cx: &mut Context<'_>) -> Option<End> {
+        let has_waited = self.gathered.is_some();
+        if self.gathered_until().is_some_and(|until| until > Instant::now()) {
+            return None;
+        }
         for _ in 0..READS_PER_POLL {
             if self.is_paused() {
                 return None;
             }
-            let Poll::Ready(message) = self.socket.poll_next_unpin(cx) else { return None };
+            let next = self.gathered.take().map(|it| Poll::Ready(Some(Ok(it.0))));
+            let Poll::Ready(message) = next.unwrap_or_else(|| self.socket.poll_next_unpin(cx)) else { return None };
             let now = Now::read();
             self.runner.core.note_received(now);
+            if !has_waited
+                && let Some(Ok(frame @ (Message::Text(_) | Message::Binary(_)))) = &message
+                && let previous = self.last_frame_at.replace(now.instant)
+                && let Some(until) = self.runner.shared.gathering.holds_until(previous, now.instant)
+            {
+                self.gathered = Some(Box::new((frame.clone(), until)));
+                return None;
+            }
             match (message, self.runner.push_queue.format) {
                 (Some(Ok(Message::Text(text))), Format::Json) => {
                     self.step(|core, effects| core.frame(text.as_bytes(), now, effects));
@@ -152,6 +170,11 @@ impl<S: Start> Driver<S> {
         // This poll's read budget is used up, but the socket may have more frames.
         cx.waker().wake_by_ref();
         None
+    }
+
+    /// When the waiting frame is due. `None` while the session is paused, because it could not be handled then.
+    fn gathered_until(&self) -> Option<Instant> {
+        self.gathered.as_ref().filter(|_| !self.is_paused()).map(|it| it.1)
     }
 
     /// Whether nothing has followed the welcome yet, and further replies are on their way.
@@ -318,7 +341,7 @@ impl<S: Start> Driver<S> {
             None => self.runner.core.next_deadline(now),
         };
         let stalled = self.blocked.map(|blocked| blocked + self.stall());
-        stalled.into_iter().chain(self.output.delayed_until()).fold(due, Instant::min)
+        stalled.into_iter().chain(self.output.delayed_until()).chain(self.gathered_until()).fold(due, Instant::min)
     }
 
     fn stall(&self) -> Duration {

@@ -15,6 +15,7 @@ mod drain;
 mod driver;
 mod encoding;
 mod fragments;
+mod gather;
 mod held;
 mod marks;
 mod meter;
@@ -37,6 +38,7 @@ pub use self::{
     delay::DelayPolicy,
     detaches::{Detacher, EndedSession, detach},
     drain::{Drain, LeaveSchedule, drain_sessions},
+    gather::Gathering,
     held::{HeldBytes, HeldPermit},
     meter::Meter,
     perform::{begin, perform},

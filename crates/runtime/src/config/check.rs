@@ -190,6 +190,7 @@ impl Config {
         check.range("router.ping_interval_ms", router.ping_interval_ms, 100..=MILLISECONDS_MAX)?;
         check.range("router.session_queue_bytes", router.session_queue_bytes, 65_536..=67_108_864)?;
         check.range("router.commands_in_flight", router.commands_in_flight, 1..=4_096)?;
+        check.range("router.gather_ms", router.gather_ms, 0..=100)?;
         check.range("router.receipt_delay_ms", router.receipt_delay_ms, 0..=1_000)?;
         check.range("router.hold_ms", router.hold_ms, 0..=MILLISECONDS_MAX)?;
         check.range("router.drain_ms", router.drain_ms, 0..=MILLISECONDS_MAX)

@@ -29,7 +29,7 @@ use crate::{
     auth::dev::DevSigner,
     commands::{Failure, Outcome},
     limits::Limits,
-    session::Drain,
+    session::{Drain, Gathering},
 };
 
 const ISSUER: &str = "tests";
@@ -80,6 +80,7 @@ impl Fixture {
             held,
             meter,
             delay_policy: DelayPolicy::new(Duration::ZERO, Instant::now()),
+            gathering: Gathering::new(0, Now::read()),
             traces,
         });
         let start = Instant::now();
