@@ -74,7 +74,7 @@ class Copy(unittest.TestCase):
             whole = {"undelivered": 0, "unnotified": 0, "skipped": 0, "faults": {}}
             return {"what": "messages", "per_s": per_s, **latency, **cpu, **whole, **fields}
 
-        mix = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
+        mix = {"delivered": 5, "notified": 5, "to_groups": 0, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
         rates = [rate(100), rate(150), rate(200, request_p95_ms=501), rate(250, unnotified=1), rate(300, what="chats")]
         run = {"client": "current", "users": 4000, "mix": mix, "rates": rates}
         self.assertIn("no run of the load", self.measure("day", {**run, "mix": {**mix, "chats": 0}}).stderr)

@@ -13,7 +13,7 @@ Report = dict[str, Any]
 PEERS = {"one_process": "tertulia", "cluster": "tertulia", "ejabberd": "ejabberd", "ceiling": "ceiling"}
 NAMES = ["day", "phone", *PEERS, "session", "room"]
 FAULTS = ["lost", "duplicated", "out_of_order", "errors", "gaps", "resets", "disconnections", "faults"]
-DAY_MIX = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
+DAY_MIX = {"delivered": 5, "notified": 5, "to_groups": 0, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
 # A rate of `scripts/bench day` counts as sustained if it exceeds none of these limits.
 DAY_LIMITS = {
     "delivery_p95_ms": 200,

@@ -19,6 +19,8 @@ use tokio_tungstenite::{
     tungstenite::{self, Bytes, Message, client::IntoClientRequest, http::HeaderValue, protocol::WebSocketConfig},
 };
 
+use crate::transport::{self, Transport};
+
 const OPEN_LIMIT: Duration = Duration::from_secs(30);
 /// Frames are small; many sockets are open.
 const SOCKET_BUFFER_BYTES: usize = 2048;
@@ -26,7 +28,7 @@ const ANSWER_BYTES_MAX: usize = 64 * 1024;
 
 /// Signs development users in over one kept connection.
 pub struct SignIn {
-    stream: BufReader<TcpStream>,
+    stream: BufReader<Transport>,
     router: SocketAddr,
 }
 
@@ -45,8 +47,7 @@ impl SignIn {
     pub async fn connect(router: SocketAddr) -> anyhow::Result<Self> {
         let stream =
             TcpStream::connect(router).await.with_context(|| format!("cannot connect to the router at {router}"))?;
-        stream.set_nodelay(true)?;
-        Ok(Self { stream: BufReader::new(stream), router })
+        Ok(Self { stream: BufReader::new(transport::over(stream).await?), router })
     }
 
     pub async fn sign_in(&mut self, name: &str) -> anyhow::Result<SignedIn> {
@@ -81,7 +82,7 @@ impl SignIn {
 
 /// A session after `welcome`.
 pub struct Session {
-    socket: WebSocketStream<TcpStream>,
+    socket: WebSocketStream<Transport>,
     format: Format,
     last_id: CommandId,
     pub user: UserId,
@@ -138,7 +139,7 @@ impl Session {
         }
         let stream =
             socket.connect(router).await.with_context(|| format!("cannot connect to the router at {router}"))?;
-        stream.set_nodelay(true)?;
+        let stream = transport::over(stream).await?;
         let mut request = format!("ws://{router}/v1/ws").into_client_request()?;
         request.headers_mut().insert("Sec-WebSocket-Protocol", HeaderValue::from_static(format.subprotocol()));
         let config = WebSocketConfig::default().read_buffer_size(SOCKET_BUFFER_BYTES).write_buffer_size(0);

@@ -5,4 +5,5 @@ pub mod connection;
 pub mod ctl;
 pub mod processes;
 pub mod profile;
+pub mod transport;
 pub mod xmpp;

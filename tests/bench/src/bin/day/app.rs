@@ -86,7 +86,7 @@ impl App {
         self.apply_rows(rows);
         let on_screen = self.on_screen();
         for (id, chat) in &mut self.chats {
-            self.profiles.insert(chat.peer, None);
+            self.profiles.extend(chat.peer.map(|peer| (peer, None)));
             if chat.is_unread || on_screen.contains(id) {
                 chat.previewed = Some((chat.read_seq, chat.known_seq));
             }
@@ -147,9 +147,9 @@ impl App {
     }
 
     fn apply_rows(&mut self, rows: &[ConversationRow]) {
-        for (row, peer) in rows.iter().filter_map(|row| Some((row, row.peer_id?))) {
-            self.chats.entry(row.conversation_id).or_insert_with(|| Chat::new(peer)).apply_row(row);
-            if !self.profiles.contains_key(&peer) {
+        for row in rows {
+            self.chats.entry(row.conversation_id).or_insert_with(|| Chat::new(self.me, row.peer_id)).apply_row(row);
+            if let Some(peer) = row.peer_id.filter(|peer| !self.profiles.contains_key(peer)) {
                 self.want_profile(peer);
             }
             self.changed(row.conversation_id);
@@ -203,7 +203,9 @@ impl App {
     fn update(&mut self) {
         let on_screen = self.watch_screen();
         for id in &on_screen {
-            self.want_profile(self.chats[id].peer);
+            if let Some(peer) = self.chats[id].peer {
+                self.want_profile(peer);
+            }
         }
         self.fetch_previews(&on_screen);
         self.fetch_profiles();
@@ -224,7 +226,7 @@ impl App {
     /// Watches the peers of the chats on screen, and returns those chats.
     fn watch_screen(&mut self) -> Vec<ConversationId> {
         let newest = self.on_screen();
-        let wanted: HashSet<UserId> = newest.iter().map(|id| self.chats[id].peer).collect();
+        let wanted: HashSet<UserId> = newest.iter().filter_map(|id| self.chats[id].peer).collect();
         let query = |users: Vec<UserId>| (!users.is_empty()).then_some(PresenceQuery { user_ids: users });
         let watched = &self.session.watched;
         self.out.extend(query(watched.difference(&wanted).copied().collect()).map(Command::UnsubscribePresence));
@@ -268,29 +270,29 @@ impl App {
     }
 
     /// The chat that the user would open next: an unread one on screen, or else any there.
-    pub fn next_chat(&self, random: usize) -> Option<UserId> {
-        let on_screen: Vec<&Chat> = self.on_screen().iter().map(|id| &self.chats[id]).collect();
+    pub fn next_chat(&self, random: usize) -> Option<ConversationId> {
+        let on_screen = self.on_screen();
         let any = on_screen.get(random % on_screen.len().max(1));
-        on_screen.iter().find(|chat| chat.is_unread).or(any).map(|chat| chat.peer)
+        on_screen.iter().find(|id| self.chats[id].is_unread).or(any).copied()
     }
 
-    fn id_of(&self, peer: UserId) -> ConversationId {
+    pub fn id_of(&self, peer: UserId) -> ConversationId {
         DirectPair::new(self.me, peer).conversation_id()
     }
 
     /// Opens a chat, reads it to its end, and goes back to the list.
-    pub fn open(&mut self, peer: UserId) {
-        let conversation_id = self.id_of(peer);
+    pub fn open(&mut self, conversation_id: ConversationId) {
         self.session.open.insert(conversation_id);
         self.changed(conversation_id);
         self.out.push(Command::Streams(ConversationQuery { conversation_id }));
     }
 
-    pub fn send(&mut self, peer: UserId, temp_id: String, text: String) {
-        let conversation_id = self.id_of(peer);
-        let seen_seq = Some(Seq::new(self.chats.get(&conversation_id).map_or(0, |chat| chat.read_seq)));
-        self.out.push(Command::Typing(SetTyping { conversation_id, typing: true }));
-        let message = SendMessage { to: Some(peer), temp_id, content: Some(text), seen_seq, ..SendMessage::default() };
+    /// `to` is the peer of a direct conversation.
+    pub fn send(&mut self, chat: ConversationId, to: Option<UserId>, temp_id: String, text: String) {
+        let seen_seq = Some(Seq::new(self.chats.get(&chat).map_or(0, |chat| chat.read_seq)));
+        self.out.push(Command::Typing(SetTyping { conversation_id: chat, typing: true }));
+        let (conversation_id, content) = (to.is_none().then_some(chat), Some(text));
+        let message = SendMessage { conversation_id, to, temp_id, content, seen_seq, ..SendMessage::default() };
         self.out.push(Command::Send(message));
     }
 

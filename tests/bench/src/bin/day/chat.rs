@@ -1,4 +1,4 @@
-//! What an app knows of one direct conversation. Pure.
+//! What an app knows of one conversation. Pure.
 
 use std::ops::RangeInclusive;
 
@@ -7,7 +7,9 @@ use tertulia_wire::client::{ClientEventKind, ConversationRow, Event};
 
 #[derive(Debug, Clone)]
 pub struct Chat {
-    pub peer: UserId,
+    me: UserId,
+    /// `None` in a group.
+    pub peer: Option<UserId>,
     pub last_at_ms: i64,
     /// The newest event that the app has heard of.
     pub known_seq: u64,
@@ -33,9 +35,10 @@ pub struct Marks {
 }
 
 impl Chat {
-    pub fn new(peer: UserId) -> Self {
+    pub fn new(me: UserId, peer: Option<UserId>) -> Self {
         let (wanted, sent) = Default::default();
         Self {
+            me,
             peer,
             last_at_ms: 0,
             known_seq: 0,
@@ -80,7 +83,7 @@ impl Chat {
             (self.message, self.last_at_ms) = (Some(event.id), self.last_at_ms.max(event.created_at_ms));
             self.received(event);
         }
-        if event.sender_id != self.peer && event.is_reading() {
+        if event.sender_id == self.me && event.is_reading() {
             // The peer has had no receipt for what this message answers.
             if is_message && seq > self.own_seq.max(self.sent.read) + 1 {
                 self.wanted.read = seq;
@@ -94,7 +97,7 @@ impl Chat {
     }
 
     fn received(&mut self, message: &Event) {
-        if message.sender_id == self.peer && message.seq.get() > self.read_seq {
+        if message.sender_id != self.me && message.seq.get() > self.read_seq {
             (self.is_unread, self.wanted.delivered) = (true, self.wanted.delivered.max(message.seq.get()));
         }
     }

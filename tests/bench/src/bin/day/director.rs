@@ -47,6 +47,7 @@ const PICKS_MAX: usize = 1000;
 enum Step {
     Delivered,
     Notified,
+    ToGroup,
     Foreground,
     Background,
     Chat,
@@ -62,6 +63,8 @@ struct User {
     /// Until when it stays in the foreground, or out of it.
     stays_until: Instant,
     has_opened_a_chat: bool,
+    /// Until then, a message to the user's group chat could replace the notification of the last one.
+    group_rests_until: Instant,
 }
 
 impl User {
@@ -71,7 +74,8 @@ impl User {
     ) -> Self {
         let (actions, queue) = mpsc::unbounded_channel();
         spawn_local(app(queue));
-        Self { id, actions, connected: None, stays_until: Instant::now(), has_opened_a_chat: false }
+        let now = Instant::now();
+        Self { id, actions, connected: None, stays_until: now, has_opened_a_chat: false, group_rests_until: now }
     }
 }
 
@@ -143,11 +147,12 @@ async fn start_xmpp_apps(
 }
 
 /// How often each step is taken in a second.
-fn steps(mix: Mix, messages_per_s: f64) -> [(Step, f64); 7] {
-    let Mix { delivered, notified, foregrounds, chats, reactions, first_starts } = mix;
+fn steps(mix: Mix, messages_per_s: f64) -> [(Step, f64); 8] {
+    let Mix { delivered, notified, to_groups, foregrounds, chats, reactions, first_starts } = mix;
     let steps = [
         (Step::Delivered, delivered),
         (Step::Notified, notified),
+        (Step::ToGroup, to_groups),
         (Step::Foreground, foregrounds),
         (Step::Background, foregrounds + first_starts),
         (Step::Chat, chats),
@@ -206,6 +211,25 @@ impl Director {
                 let text = self.bodies.text(from as u32, self.random.random());
                 self.tally.borrow_mut().expect(is_online);
                 (from, Action::Send { to: self.users[to].id, text })
+            }
+            Step::ToGroup => {
+                let from = self.pick(|it| is_active(it) && it.group_rests_until <= due)?;
+                let (chat, members) = self.population.group_chat(from);
+                let mut is_delivered = false;
+                for number in members {
+                    let member = &mut self.users[number];
+                    member.group_rests_until = due + NOTIFIED_WITHIN;
+                    member.stays_until = due + if member.connected.is_some() { STAY } else { NOTIFIED_WITHIN };
+                    is_delivered |= number != from && is_active(member);
+                    if member.connected.is_none() {
+                        self.tally.borrow_mut().expect(false);
+                    }
+                }
+                // Only the first delivery is counted.
+                if is_delivered {
+                    self.tally.borrow_mut().expect(true);
+                }
+                (from, Action::SendToGroup { chat, text: self.bodies.text(from as u32, self.random.random()) })
             }
             Step::Foreground | Step::FirstStart => {
                 let user = self.pick(|it| it.connected.is_none() && it.stays_until <= due)?;

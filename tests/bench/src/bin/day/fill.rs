@@ -11,12 +11,14 @@ use tertulia_bench::{
     connection::{Session, SignIn, SignedIn},
 };
 use tertulia_shard_map::{DirectPair, Seq};
-use tertulia_wire::client::{Command, Format, Mark, Outbound, Reply, SendMessage};
+use tertulia_wire::client::{Command, CreateConversation, Format, Mark, Outbound, Reply, SendMessage};
 
 use crate::population::{NEIGHBOURS, Population};
 
 const SESSIONS_AT_ONCE: usize = 32;
 const COMMANDS_AT_ONCE: usize = 16;
+/// The further messages of each pair of neighbours, with histories.
+const HISTORY: usize = 30;
 
 /// Signs in the first `count` people.
 pub async fn sign_in(population: Population, router: SocketAddr, count: usize) -> anyhow::Result<Vec<SignedIn>> {
@@ -30,10 +32,11 @@ pub async fn sign_in(population: Population, router: SocketAddr, count: usize) -
 pub async fn fill(population: Population, routers: &[SocketAddr]) -> anyhow::Result<()> {
     let (people, bodies) = (sign_in(population, routers[0], population.people()).await?, Bodies::new(None));
     let id = |person: usize| people[person].user.user_id;
-    let message = |from: usize, to: usize| {
-        let content = Some(bodies.text(from as u32, to as u32));
-        Command::Send(SendMessage { to: Some(id(to)), temp_id: "first".to_owned(), content, ..SendMessage::default() })
+    let nth_message = |nth: usize, from: usize, to: usize| {
+        let content = Some(bodies.text(from as u32, (to + nth) as u32));
+        Command::Send(SendMessage { to: Some(id(to)), temp_id: nth.to_string(), content, ..SendMessage::default() })
     };
+    let message = |from, to| nth_message(0, from, to);
 
     // The older conversations first, so that the neighbours are at the top of each list.
     let mut older: Vec<Vec<usize>> = vec![Vec::new(); people.len()];
@@ -46,16 +49,34 @@ pub async fn fill(population: Population, routers: &[SocketAddr]) -> anyhow::Res
     let (users, later, earlier) = (&people[..population.users], 0..NEIGHBOURS / 2, NEIGHBOURS / 2..NEIGHBOURS);
     let greetings = |user| earlier.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
     perform(users, routers, greetings).await?;
+    // In rounds, so that a conversation's rows are spread over the pages of its table.
+    let history = if population.with_histories { HISTORY } else { 0 };
+    for round in 1..=history {
+        let side = if round % 2 == 1 { &later } else { &earlier };
+        let messages =
+            |user| side.clone().map(|nth| nth_message(round, user, population.neighbour(user, nth))).collect();
+        perform(users, routers, messages).await?;
+    }
     let messages = |user| later.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
     perform(users, routers, messages).await?;
 
     let read = |user, nth| {
         let conversation_id = DirectPair::new(id(user), id(population.neighbour(user, nth))).conversation_id();
-        Command::Read(Mark { conversation_id, seq: Seq::new(2) })
+        Command::Read(Mark { conversation_id, seq: Seq::new(2 + history as u64) })
     };
     let reads = |user| earlier.clone().skip(NEIGHBOURS / 10).map(|nth| read(user, nth)).collect();
     perform(users, routers, reads).await?;
 
+    let group_chat = |user| {
+        let (chat, members) = population.group_chat(user);
+        let (temp_id, name, is_first) = ("chat".to_owned(), "Neighbours".to_owned(), members.start == user);
+        let user_ids = members.map(id).collect();
+        let create = CreateConversation { conversation_id: Some(chat), temp_id, name, user_ids, settings: None };
+        Vec::from_iter(is_first.then_some(Command::Create(create)))
+    };
+    if population.with_histories {
+        perform(users, routers, group_chat).await?;
+    }
     register_devices(users, routers[0]).await
 }
 

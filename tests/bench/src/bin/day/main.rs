@@ -43,6 +43,12 @@ struct Options {
     /// Only so many of the users can have more than 20 conversations, which shortens the fill. The default is all.
     #[arg(long, value_name = "USERS")]
     large_among: Option<u32>,
+    /// The second mix's stores: each pair of neighbours has a history, and every ten users have a group chat.
+    #[arg(long)]
+    with_histories: bool,
+    /// Connect with TLS to routers that have the certificate of `router-1`, which this CA has signed.
+    #[arg(long, value_name = "FILE", global = true)]
+    tls_ca: Option<PathBuf>,
     /// This process is that group's.
     #[arg(long, hide = true)]
     group: Option<usize>,
@@ -111,10 +117,16 @@ fn main() -> ExitCode {
 }
 
 async fn run(
-    Options { routers, users, groups, large_among, group, client, task }: Options,
+    Options { routers, users, groups, large_among, with_histories, tls_ca, group, client, task }: Options,
 ) -> anyhow::Result<ExitCode> {
+    tls_ca.as_deref().map(tertulia_bench::transport::use_tls).transpose()?;
     let part = |count: u32| (count / groups) as usize;
-    let population = |group| Population { group, users: part(users), large_among: part(large_among.unwrap_or(users)) };
+    let population = |group| Population {
+        group,
+        users: part(users),
+        large_among: part(large_among.unwrap_or(users)),
+        with_histories,
+    };
     match (task, group) {
         (Task::Fill, _) => {
             // As parts of one task, the first groups would starve the others.

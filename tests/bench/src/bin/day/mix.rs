@@ -14,6 +14,9 @@ pub struct Mix {
     /// Messages to a phone that is offline, and gets a push notification.
     #[arg(long, default_value_t = 5.0)]
     pub notified: f64,
+    /// Messages to a group chat of ten, whose offline members are notified.
+    #[arg(long, default_value_t = 0.0)]
+    pub to_groups: f64,
     /// Apps that come to the foreground. As many leave it.
     #[arg(long, default_value_t = 4.0)]
     pub foregrounds: f64,

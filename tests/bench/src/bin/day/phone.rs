@@ -5,7 +5,7 @@ use std::{cell::RefCell, collections::HashMap, net::SocketAddr, rc::Rc, time::Du
 use anyhow::bail;
 use tertulia_backoff::Backoff;
 use tertulia_bench::connection::{Receive, Session, hello, retry_after};
-use tertulia_shard_map::{InstallationId, Rev, UserId};
+use tertulia_shard_map::{ConversationId, InstallationId, Rev, UserId};
 use tertulia_wire::client::{
     ClientEventKind, Command, CommandId, Format, Outbound, Push, Reply, SyncQuery, decode_outbound,
 };
@@ -36,6 +36,10 @@ pub enum Action {
     Open(Option<UserId>),
     Send {
         to: UserId,
+        text: String,
+    },
+    SendToGroup {
+        chat: ConversationId,
         text: String,
     },
     React,
@@ -165,18 +169,20 @@ impl Phone {
         let mut tally = self.tally.borrow_mut();
         match action {
             Action::Open(peer) => {
-                if let Some(peer) = peer.or_else(|| self.app.next_chat(tally.next_number())) {
-                    self.app.open(peer);
+                let chat = peer.map(|peer| self.app.id_of(peer));
+                if let Some(chat) = chat.or_else(|| self.app.next_chat(tally.next_number())) {
+                    self.app.open(chat);
                 }
             }
-            Action::Send { to, text } => self.app.send(to, tally.message(due), text),
+            Action::Send { to, text } => self.app.send(self.app.id_of(to), Some(to), tally.message(due), text),
+            Action::SendToGroup { chat, text } => self.app.send(chat, None, tally.message(due), text),
             Action::React => {
                 let number = tally.next_number();
                 // An app that has no message to react to opens a chat instead.
                 if !self.app.react(&tally.temp_id(number), EMOJIS[number % EMOJIS.len()])
-                    && let Some(peer) = self.app.next_chat(number)
+                    && let Some(chat) = self.app.next_chat(number)
                 {
-                    self.app.open(peer);
+                    self.app.open(chat);
                 }
             }
             Action::Foreground | Action::Background | Action::FirstStart => {}

@@ -3,8 +3,13 @@
 //! Users are numbered from 0, and stand in a ring. Each talks with the ten on either side. Of every hundred, ten have 180
 //! older conversations too, and one has 1,980. Those are with dormant contacts, who are numbered after the users.
 
+use std::ops::Range;
+
+use tertulia_shard_map::ConversationId;
+
 /// The conversations of most users, and the most of a dormant contact.
 pub const NEIGHBOURS: usize = 20;
+const GROUP_CHAT_MEMBERS: usize = 10;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Population {
@@ -12,6 +17,7 @@ pub struct Population {
     pub users: usize,
     /// Only the users below this number have older conversations.
     pub large_among: usize,
+    pub with_histories: bool,
 }
 
 impl Population {
@@ -37,6 +43,13 @@ impl Population {
     pub const fn neighbour(self, user: usize, nth: usize) -> usize {
         let step = if nth < NEIGHBOURS / 2 { nth + 1 } else { self.users + NEIGHBOURS / 2 - nth - 1 };
         (user + step) % self.users
+    }
+
+    /// The id and the members of a user's group chat.
+    pub fn group_chat(self, user: usize) -> (ConversationId, Range<usize>) {
+        let first = user - user % GROUP_CHAT_MEMBERS;
+        let id = ConversationId::from_u128(((self.group as u128 + 1) << 80) + first as u128);
+        (id, first..(first + GROUP_CHAT_MEMBERS).min(self.users))
     }
 
     pub fn pairs(self) -> impl Iterator<Item = (usize, usize)> {

@@ -110,6 +110,7 @@ impl XmppPhone {
             }
             Action::Open(_) => self.unread.pop().into_iter().for_each(|peer| self.post(&peer, DISPLAYED)),
             Action::React => self.peer.clone().into_iter().for_each(|peer| self.post(&peer, REACTION)),
+            Action::SendToGroup { .. } => self.tally.borrow_mut().fault("these apps have no groups".to_owned()),
             Action::Foreground | Action::Background | Action::FirstStart => {}
         }
     }
