@@ -31,7 +31,10 @@ async fn a_deploy_hands_over_without_resetting_client_sync() {
         }
         assert!(!is_reset(&new, rev).await, "{}", new.log());
         assert!(old.terminate().await.success());
-        assert_eq!(old.errors(), [""; 0]);
+        // If its router is slow to drain, its node's next commit fails at the fence.
+        let mut errors = old.errors();
+        errors.retain(|line| !line.contains("a newer incarnation of this node is running"));
+        assert_eq!(errors, [""; 0]);
         old = new;
     }
     traffic.check(&old).await;
