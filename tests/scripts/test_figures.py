@@ -64,9 +64,7 @@ class Copy(unittest.TestCase):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.root / name)
         self.assertEqual(
-            self.measure(
-                "one_process", apps_run(7100), apps_run(7777), apps_run(9000)
-            ).returncode,
+            self.measure("one_process", apps_run(7100), apps_run(7777), apps_run(9000)).returncode,
             0,
         )
 
@@ -182,9 +180,7 @@ class Copy(unittest.TestCase):
             self.measure("phone", {**run, "connected": 1000}).stderr,
         )
         self.assertEqual(self.measure("phone", run).returncode, 0)
-        self.assertIn(
-            "takes 33 KB: 20.0 in a router", self.read("docs/concepts/performance.md")
-        )
+        self.assertIn("takes 33 KB: 20.0 in a router", self.read("docs/concepts/performance.md"))
 
     def test_a_failed_run_or_another_load_sets_no_figure(self):
         before = self.read("tests/bench/figures.json")

@@ -101,10 +101,7 @@ def phone(report: Report) -> Figure:
 
 
 def session(report: Report) -> Figure:
-    parts = {
-        f"{part}_kb": report[f"{part}_kb_per_session"]
-        for part in ["router", "node", "kernel"]
-    }
+    parts = {f"{part}_kb": report[f"{part}_kb_per_session"] for part in ["router", "node", "kernel"]}
     return {"total_kb": sum(parts.values()), **parts}
 
 
@@ -125,11 +122,7 @@ def figure_of(name: str, report: Report) -> Figure | None:
         is_one_process = "server" in report["rates"][0]["cpu_us"]
         return day(report) if report["users"] == 4000 and is_one_process else None
     if name == "phone":
-        return (
-            phone(report)
-            if report.get("client") == "current" and report["connected"] >= 100_000
-            else None
-        )
+        return phone(report) if report.get("client") == "current" and report["connected"] >= 100_000 else None
     if name == "session":
         return session(report) if report.get("sessions") == 100_000 else None
     if name == "room":
@@ -137,11 +130,7 @@ def figure_of(name: str, report: Report) -> Figure | None:
             20_000,
             10,
         )
-        return (
-            room(report)
-            if is_of_room and report["watching"]["others_deliver_ms"]
-            else None
-        )
+        return room(report) if is_of_room and report["watching"]["others_deliver_ms"] else None
     load = (report.get("peer", "tertulia"), report.get("profile"), report.get("rate"))
     return throughput(report) if load == (PEERS[name], "apps-4000", None) else None
 
