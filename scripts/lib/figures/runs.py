@@ -10,23 +10,9 @@ Figure = dict[str, float]
 Report = dict[str, Any]
 
 # For each throughput figure, the server whose benchmark run provides it.
-PEERS = {
-    "one_process": "tertulia",
-    "cluster": "tertulia",
-    "ejabberd": "ejabberd",
-    "ceiling": "ceiling",
-}
+PEERS = {"one_process": "tertulia", "cluster": "tertulia", "ejabberd": "ejabberd", "ceiling": "ceiling"}
 NAMES = ["day", "phone", *PEERS, "session", "room"]
-FAULTS = [
-    "lost",
-    "duplicated",
-    "out_of_order",
-    "errors",
-    "gaps",
-    "resets",
-    "disconnections",
-    "faults",
-]
+FAULTS = ["lost", "duplicated", "out_of_order", "errors", "gaps", "resets", "disconnections", "faults"]
 DAY_MIX = {
     "delivered": 5,
     "notified": 5,
@@ -61,11 +47,7 @@ def throughput(report: Report) -> Figure:
         rate, latency, cpu = report["per_second"], report["arrival"], report["cpu_us"]
         servers_us = cpu["servers"]
     else:
-        rate, latency, cpu = (
-            report["acked_per_s"],
-            report["deliver_ms"],
-            report["cpu_us_per_message"],
-        )
+        rate, latency, cpu = report["acked_per_s"], report["deliver_ms"], report["cpu_us_per_message"]
         servers_us = sum(cpu[kind] for kind in ["router", "node", "server", "redis"])
     return {
         "rate": rate,
@@ -126,10 +108,7 @@ def figure_of(name: str, report: Report) -> Figure | None:
     if name == "session":
         return session(report) if report.get("sessions") == 100_000 else None
     if name == "room":
-        is_of_room = (report.get("visitors"), report.get("messages_per_s")) == (
-            20_000,
-            10,
-        )
+        is_of_room = (report.get("visitors"), report.get("messages_per_s")) == (20_000, 10)
         return room(report) if is_of_room and report["watching"]["others_deliver_ms"] else None
     load = (report.get("peer", "tertulia"), report.get("profile"), report.get("rate"))
     return throughput(report) if load == (PEERS[name], "apps-4000", None) else None
@@ -150,8 +129,5 @@ def measured(name: str, files: list[Path]) -> Figure:
         raise ValueError(f"these files have no run of the load for {name}: see --help")
     figure = {field: median(run[field] for run in runs) for field in runs[0]}
     if name in PEERS:
-        figure |= {
-            "lowest": min(run["rate"] for run in runs),
-            "highest": max(run["rate"] for run in runs),
-        }
+        figure |= {"lowest": min(run["rate"] for run in runs), "highest": max(run["rate"] for run in runs)}
     return {field: round(value, 2) for field, value in figure.items()}
