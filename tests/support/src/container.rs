@@ -5,6 +5,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
     process::{Command, ExitStatus, Output},
+    sync::atomic::{AtomicU32, Ordering},
     time::Duration,
 };
 
@@ -33,7 +34,9 @@ impl Container {
     pub fn start(servers: &Cluster, more: &[(&str, &str)]) -> Self {
         let mut ports = PortBlock::reserve();
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, ports.take()));
-        let folder = servers.folder().join(format!("container-{}", address.port()));
+        // Not named by the port, which a later container can get again.
+        static STARTED: AtomicU32 = AtomicU32::new(1);
+        let folder = servers.folder().join(format!("container-{}", STARTED.fetch_add(1, Ordering::Relaxed)));
         fs::create_dir_all(&folder).expect("a folder can be made");
         let (port, dsn, data) = (address.port().to_string(), servers.dsn(1), folder.display().to_string());
         let usual = [
