@@ -14,6 +14,15 @@ use crate::{
 /// The longest timer for a token's expiry. A later expiry is checked again after this time.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_secs(24 * 3600);
 const LEAVE_POLL: Duration = Duration::from_millis(20);
+/// Pings are sent at only so many moments of an interval. Waking a thread costs more than a ping.
+const PING_MOMENTS: u128 = 100;
+
+/// The last of the moments for pings that is at most `interval` away. They are the same for all sessions and routers.
+fn next_ping(now: Now, interval: Duration) -> Instant {
+    let step_ms = (interval.as_millis() / PING_MOMENTS).max(1) as u64;
+    let due_ms = now.unix_ms.unsigned_abs() + interval.as_millis() as u64;
+    now.instant + interval - Duration::from_millis(due_ms % step_ms)
+}
 
 impl Core {
     /// Sends `goaway` and schedules the close, because the router is stopping.
@@ -56,7 +65,7 @@ impl Core {
             return self.close(CloseCode::PingTimeout, effects);
         }
         if self.next_ping <= now.instant {
-            self.next_ping = now.instant + interval;
+            self.next_ping = next_ping(now, interval);
             self.shrink();
             effects.push(Effect::Ping);
             // Announce a raised level with the ping, so that the clients do not all act on it at once.
@@ -106,5 +115,19 @@ impl Core {
             next = next.min(if leave.close_from > now.instant { leave.close_from } else { poll.min(leave.close_by) });
         }
         next
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sessions_that_were_pinged_close_together_are_next_pinged_at_once() {
+        let (start, interval) = (Instant::now(), Duration::from_secs(25));
+        let next =
+            |ms: u64| next_ping(Now { instant: start + Duration::from_millis(ms), unix_ms: ms as i64 }, interval);
+        assert_eq!([next(3), next(249)], [start + interval; 2]);
+        assert_eq!(next(250), start + interval + Duration::from_millis(250));
     }
 }
