@@ -13,6 +13,7 @@ mod outage;
 mod report;
 mod run;
 mod schedule;
+mod witness;
 
 use std::{collections::BTreeSet, path::PathBuf, process::ExitCode, time::Duration};
 

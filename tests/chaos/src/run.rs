@@ -1,6 +1,7 @@
 //! One run: the cluster, the people, the faults, the check.
 
 use std::{
+    cell::Cell,
     collections::BTreeSet,
     fs::{self, File},
     io::{BufWriter, Write as _},
@@ -33,6 +34,7 @@ use crate::{
     outage::{SlotWait, Window},
     report::{Happened, Observed, Report},
     schedule::{CERTIFICATE_LIFETIME, Effect, Kind, NODES, Need, Planned, ROUTERS, STORES, Schedule, WORKERS},
+    witness::Witness,
 };
 
 const SLOTS: u32 = 64;
@@ -114,6 +116,8 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     ));
 
     let telling = spawn_local(absentees.clone().keep_telling());
+    let is_over = Rc::new(Cell::new(false));
+    let witness = spawn_local(Witness::new(&cluster, is_over.clone()).await.run());
     let (pacing, rate, time) = (world.clone(), options.rate, options.time());
     let pacer = spawn_local(async move { pacing.pace(rate, time).await });
     let begun = Instant::now();
@@ -142,6 +146,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     run.course.note("nobody begins anything any more".into());
     chat.finish().await?;
     absentees.stop();
+    is_over.set(true);
     telling.await.context("the task that sends to offline users failed")?;
     if let (Some(machines), false) = (&run.machines, run.is_lost) {
         machines.settled().await;
@@ -161,6 +166,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
         }
         checked => checked?,
     };
+    violations.merge(witness.await.context("the witness failed")?);
     run.judge_healing(&mut violations);
     run.course.note(format!("waiting for {} notifications", absentees.told()));
     run.observed.pushes = absentees.check(&cluster, &mut violations).await;
