@@ -4,19 +4,19 @@ use std::assert_matches;
 
 use futures_util::{FutureExt as _, future::try_join_all};
 use tertulia_node::store::{
-    BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, MailboxHead, NameFrom, NoticeBatch, PagePlan,
-    ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, WatchPair, Writer,
-    WrittenNotice,
+    BlockKey, DeviceState, FoldBatch, InboxKey, InboxPage, LaneConnection, LaneId, MailboxHead, NameFrom, NoticeBatch,
+    PagePlan, ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile,
+    WatchPair, Writer, WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
     SlotCount, StoreId, UserId,
 };
 use tertulia_test_support::Cluster;
-use tertulia_wire::cluster::{GroupSize, InboxPosition, InboxRow, Mute, Platform, ProfileRecord, QuietHours};
+use tertulia_wire::cluster::{GroupSize, InboxRow, Mute, Platform, ProfileRecord, QuietHours};
 
 const SLOT: Slot = Slot::new(5);
-pub const EPOCH: Epoch = Epoch::new(1);
+const EPOCH: Epoch = Epoch::new(1);
 const ANA: UserId = UserId::from_u128(1);
 const BEA: UserId = UserId::from_u128(2);
 const CARO: UserId = UserId::from_u128(3);
@@ -28,10 +28,7 @@ fn store(cluster: &Cluster, node: u32) -> Store {
 
 /// The owner of the slot, and its lane.
 pub async fn owner(cluster: &Cluster) -> (Store, LaneConnection) {
-    own(store(cluster, 1)).await
-}
-
-pub async fn own(store: Store) -> (Store, LaneConnection) {
+    let store = store(cluster, 1);
     let slots = SlotCount::try_from(16).expect("a power of two");
     store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
     let mut lane = LaneConnection::new(store.clone(), LaneId::FOLD);
@@ -45,7 +42,7 @@ fn batch() -> FoldBatch {
 }
 
 /// A batch that brings Ana's mailbox to `rev`.
-pub fn one_row(rev: u64) -> FoldBatch {
+fn one_row(rev: u64) -> FoldBatch {
     FoldBatch { rows: vec![stored(direct_row(BEA, rev, 5), rev)], ..batch() }
 }
 
@@ -107,18 +104,11 @@ async fn inbox_rows_are_read_back_as_written() {
 
     let heads = store.load_mailboxes(&[(SLOT, ANA), (SLOT, BEA)]).await.expect("the store answers");
     let large_ones = vec![(large.conversation, Seq::new(2))];
-    assert_eq!(heads, [MailboxHead { rev: Rev::new(5), large: large_ones, rows: 4 }, MailboxHead::default()]);
+    assert_eq!(heads, [MailboxHead { rev: Rev::new(5), large: large_ones }, MailboxHead::default()]);
 
-    let page = store.sync_page(SLOT, EPOCH, ANA, Rev::new(1), 2).await.expect("the store answers");
-    let revs: Vec<u64> = page.rows.iter().map(|row| row.rev.get()).collect();
-    assert_eq!((revs, page.has_more, page.rev), (vec![2, 3], true, Rev::new(5)));
-    let large_rows = Vec::from_iter(page.large.iter().map(|it| &it.row));
-    assert_eq!((large_rows, page.unread), (vec![&large], 3), "of the one that she is in and that is small");
-    let page = store.sync_page(SLOT, EPOCH, ANA, Rev::new(3), 2).await.expect("the store answers");
-    assert_eq!((page.rows.len(), page.has_more), (1, false));
-    assert_eq!(page.rows[0].row, gone_large, "who is no longer in it is not told of it anew");
-    let nobody = store.sync_page(SLOT, EPOCH, CARO, Rev::ZERO, 2).await.expect("the store answers");
-    assert_eq!((nobody.rows.len(), nobody.large.len(), nobody.rev, nobody.unread), (0, 0, Rev::ZERO, 0));
+    let newest = store.load_newest_rows(&[(SLOT, CARO), (SLOT, ANA)]).await.expect("the store answers");
+    let newest = Vec::from_iter(newest.into_iter().map(|rows| Vec::from_iter(rows.into_iter().map(|it| it.row))));
+    assert_eq!(newest, [vec![], vec![gone_large, large, gone, direct_row(BEA, 4, 5)]]);
 }
 
 /// Ana's rows of 150 groups, all at this position.
@@ -134,12 +124,13 @@ fn many_rows(last_seq: u64) -> FoldBatch {
 async fn position_only_inbox_updates_restore_a_missing_row_and_are_fenced_by_epoch() {
     let cluster = Cluster::builder().start_servers().await;
     let (first, mut lane) = owner(&cluster).await;
-    let all = async || first.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 200).await.expect("the store answers").rows;
+    let key = |number| InboxKey { slot: SLOT, user: ANA, conversation: ConversationId::from_u128(number) };
+    let all = async || first.load_inbox_rows(&Vec::from_iter((1..=150).map(key))).await.expect("the store answers");
     let sql = cluster.sql(1).await;
     for last_seq in 1..=3 {
         let batch = many_rows(last_seq);
         lane.fold(&batch).await.expect("folds");
-        assert_eq!(all().await, Vec::from_iter(batch.rows.into_iter().map(|(.., row)| row)));
+        assert_eq!(all().await, Vec::from_iter(batch.rows.into_iter().map(|(.., row)| Some(row))));
         if last_seq == 2 {
             sql.batch_execute("DELETE FROM inbox WHERE rev = 2007").await.expect("a row is lost");
         }
@@ -151,12 +142,13 @@ async fn position_only_inbox_updates_restore_a_missing_row_and_are_fenced_by_epo
 }
 
 #[tokio::test]
-async fn an_inbox_page_read_by_plan_equals_the_scanned_page_or_is_none() {
+async fn an_inbox_page_has_the_rows_of_its_plan_or_is_none() {
     let cluster = Cluster::builder().start_servers().await;
     let (store, mut lane) = owner(&cluster).await;
     let (gone, large) = (group_row(20, GroupSize::Large, Some(9), 7), group_row(21, GroupSize::Large, None, 8));
     let rows = vec![stored(gone, 1), stored(large.clone(), 2), stored(direct_row(BEA, 4, 5), 3)];
     let expected: Vec<_> = rows.iter().filter_map(|(.., it)| Some((it.row.conversation, it.summary()?))).collect();
+    let [gone, of_large, direct] = [0, 1, 2].map(|index| rows[index].2.clone());
     lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
     let mut summaries = store.load_row_summaries(SLOT, ANA).await.expect("the store answers");
     summaries.sort_by_key(|(_, summary)| summary.rev);
@@ -168,17 +160,19 @@ async fn an_inbox_page_read_by_plan_equals_the_scanned_page_or_is_none() {
         large: vec![large.conversation],
         rev: Rev::new(3),
         unread: summaries.iter().map(|(_, summary)| summary.unread).sum(),
+        known: [(gone.row.conversation, gone.clone())].into(),
     };
     let planned = async |epoch| store.planned_page(SLOT, epoch, ANA, plan.clone()).await;
-    let scanned = store.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 9).await.expect("the store answers");
-    assert_eq!(planned(EPOCH).await.expect("the store answers"), Some(scanned));
+    let page =
+        InboxPage { rows: vec![gone, direct], has_more: false, large: vec![of_large], rev: Rev::new(3), unread: 3 };
+    assert_eq!(planned(EPOCH).await.expect("the store answers"), Some(page));
     assert_matches!(planned(Epoch::new(2)).await, Err(StoreError::NotOwner));
     lane.fold(&one_row(5)).await.expect("folds");
     assert_eq!(planned(EPOCH).await.expect("the store answers"), None);
 }
 
 #[tokio::test]
-async fn pagination_of_the_inbox_and_of_unnotified_rows_skips_nothing() {
+async fn pagination_of_unnotified_rows_skips_nothing() {
     let cluster = Cluster::builder().start_servers().await;
     let (store, mut lane) = owner(&cluster).await;
     let rows = (0..7_u64).map(|number| {
@@ -190,19 +184,6 @@ async fn pagination_of_the_inbox_and_of_unnotified_rows_skips_nothing() {
     let (_, _, beas) = stored(group_row(31, GroupSize::Small, None, 100), 1);
     rows.push((SLOT, BEA, beas));
     lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
-    let (mut found, mut before) = (Vec::new(), None);
-    loop {
-        let page = store.inbox_page(SLOT, EPOCH, ANA, before, 3).await.expect("the store answers");
-        assert_eq!(page.large.len(), 1, "beside every page");
-        found.extend(page.rows.iter().map(|it| it.row.conversation.to_u128()));
-        let last = page.rows.last().map(|it| &it.row);
-        before = last.map(|row| InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation });
-        if !page.has_more {
-            break;
-        }
-    }
-    assert_eq!(found, [36, 35, 34, 33, 32, 31, 30]);
-
     for user in [ANA, BEA] {
         keep_device(&mut lane, user, DeviceState::Active, 5).await;
     }
@@ -252,6 +233,8 @@ async fn presence_is_shared_only_between_contacts_who_neither_block_nor_hide_it(
     assert_eq!(seen().await, [No, No]);
     let found = store.load_blocks(&[key(CARO), key(ANA), key(BEA)]).await.expect("the store answers");
     assert_eq!(found, [block(false, true), block(false, false), block(true, false)]);
+    let lists = store.load_block_lists(&[(SLOT, BEA), (SLOT, ANA)]).await.expect("the store answers");
+    assert_eq!(lists, [Some([].into()), Some([(BEA, block(true, false)), (CARO, block(false, true))].into())]);
     let page = store.blocks_page(SLOT, EPOCH, ANA, None, 10).await.expect("the store answers");
     assert_eq!((page.users, page.has_more), (vec![BEA], false), "she is not told who blocks her");
     let both = vec![(key(CARO), block(true, true))];
@@ -344,8 +327,8 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
     let taken = store(&cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
     assert_eq!(taken.len(), 1);
     let watch_pair = WatchPair { user: ANA, watcher: BEA };
-    assert_matches!(old.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 10).await, Err(StoreError::NotOwner));
-    assert_matches!(old.inbox_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner));
+    let conversation = direct_row(BEA, 1, 5).conversation;
+    assert_matches!(old.inbox_rows(SLOT, EPOCH, ANA, &[conversation]).await, Err(StoreError::NotOwner));
     assert_matches!(old.blocks_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner));
     assert_matches!(old.profiles(SLOT, EPOCH, &[ANA]).await, Err(StoreError::NotOwner));
     let served = ServedPair { slot: SLOT, epoch: EPOCH, pair: watch_pair };

@@ -5,7 +5,7 @@ use std::assert_matches;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use tertulia_connect::Dsn;
 use tertulia_node::store::{FoundHistory, Store, StoreError};
-use tertulia_shard_map::{Rev, Seq, StoreId};
+use tertulia_shard_map::{Seq, StoreId};
 use tertulia_test_support::{Cluster, Member, becomes, eventually};
 use tertulia_wire::cluster::{HistoryRange, HistoryRead, Reader};
 use tokio_postgres::config::TargetSessionAttrs;
@@ -95,21 +95,4 @@ async fn a_connection_to_the_primary_lasts_as_long_as_its_client() {
     drop(dsn);
     let row = client.query_one("SELECT pg_is_in_recovery()", &[]).await.expect("it is connected");
     assert!(!row.get::<_, bool>(0));
-}
-
-#[tokio::test]
-async fn a_first_sync_is_read_from_a_standby_only_while_it_is_caught_up() {
-    let cluster = Cluster::builder().with_standby().start_servers().await;
-    let (store, reads) = store(&cluster, 1);
-    let (store, mut lane) = crate::store_mailboxes::own(store).await;
-    let mut fold = async |rev| lane.fold(&crate::store_mailboxes::one_row(rev)).await.expect("the owner writes");
-    let rev = async || {
-        let page = store.sync_page(SLOT, crate::store_mailboxes::EPOCH, ANA, Rev::ZERO, 10).await;
-        page.expect("the store answers").rev
-    };
-    fold(1).await;
-    reads.until("answered", async || assert_eq!(rev().await, Rev::new(1))).await;
-    cluster.hold_standby().await;
-    fold(2).await;
-    reads.until("behind", async || assert_eq!(rev().await, Rev::new(2))).await;
 }

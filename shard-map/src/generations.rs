@@ -82,11 +82,9 @@ impl<K: Eq + Hash, V> Generations<K, V> {
         }
     }
 
-    pub fn remove(&mut self, key: &K) {
-        self.old.remove(key);
-        if let Some(weighed) = self.young.remove(key) {
-            self.young_weight -= weighed.weight;
-        }
+    pub fn remove(&mut self, key: &K) -> Option<V> {
+        let young = self.young.remove(key).inspect(|weighed| self.young_weight -= weighed.weight);
+        young.or_else(|| self.old.remove(key)).map(|weighed| weighed.value)
     }
 
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &V) -> bool) {

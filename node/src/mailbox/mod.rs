@@ -2,8 +2,8 @@
 //!
 //! Each of these tasks owns its state:
 //! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
-//! - An [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
-//!   acknowledged after its commit, seconds later. Pushes and notifications do not wait for that.
+//! - An [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks, stores profiles, and answers reads
+//!   of these. A delivery is acknowledged after its commit, seconds later. Pushes and notifications do not wait for that.
 //! - [`interest`] notifies the nodes that own large groups that members are attached here, and fetches missed events.
 //! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
 //!
@@ -66,7 +66,7 @@ use crate::{
 };
 
 pub use inbox_writer::{
-    FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, PageOrder, Rewind, SignOutJob, SignOutTarget,
+    FlushScope, InboxWriterHandle, InboxWriterSettings, Mailbox, PageOrder, Part, Rewind, SignOutJob, SignOutTarget,
 };
 
 /// The most queued deliveries and attachments. When full, deliveries must be resent and sessions get `Overloaded`.
@@ -132,6 +132,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     }
     let parts = PresenceParts {
         inputs: presence_inputs,
+        inbox_writers: inbox_writers.clone(),
         stores,
         map: presence_map,
         redis: redis_handle,

@@ -169,8 +169,7 @@ impl NodeService {
             }
             Call::Profiles { slot, users } => {
                 let served = self.of_users(slot, &users, PROFILES_MAX);
-                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.profiles_of(&users).await };
-                self.read_users(served, (trace, reply), CallReply::Profiles, read);
+                self.read_users(served, (trace, reply), CallReply::Profiles, mailboxes::profiles);
             }
             Call::SetProfile(change) => {
                 let served = checked(self.of_user(change.user), mailboxes::check_profile(&change));

@@ -82,7 +82,6 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     match call {
         ListCall::Unread { user } => {
             let rows = mailboxes::unread_rows(shared, (slot, serving), user).await?;
-            store.check_owner(slot, serving.epoch).await.map_err(|error| shared.refusal(&error))?;
             let (spans, further) = UnreadRow::badge_spans(rows, clock::unix_ms());
             Ok(ListReply::Unread { spans, further })
         }

@@ -1,10 +1,12 @@
 //! Reads and checks for the calls about users.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use tertulia_shard_map::{ConversationId, Rev, Slot, StoreId, UserId};
 use tertulia_wire::{
-    cluster::{BlocksPage, BlocksRead, InboxRead, InboxRow, InboxRows, Refusal, SetProfile, SyncRead, SyncRows},
+    cluster::{
+        BlocksPage, BlocksRead, InboxRead, InboxRow, InboxRows, ProfileRecord, Refusal, SetProfile, SyncRead, SyncRows,
+    },
     limits::{AVATAR_URL_BYTES, BLOCKS_PAGE_MAX, NAME_BYTES, SYNC_PAGE_MAX},
 };
 use tokio::time::timeout;
@@ -16,14 +18,14 @@ use super::{
 };
 use crate::{
     cluster::slots::Serving,
-    mailbox::{FlushScope, Flushed, PageOrder, rewind::is_empty},
-    store::{InboxPage, StoredInboxRow, UnreadRow},
+    mailbox::{FlushScope, Mailbox, PageOrder, Part, rewind::is_empty},
+    store::{InboxPage, ServedUser, Store, StoreError, StoredInboxRow, UnreadRow},
 };
 
 /// How long a read waits for pending inbox rows to be written.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often one read rewinds rows. Those leave the page, and the next ones may be ahead too. The caller's retry goes on.
-const REWINDS_MAX: usize = 8;
+/// How often a page is planned, because a row has changed meanwhile or was rewound. The caller's retry goes on.
+const ATTEMPTS_MAX: usize = 8;
 
 pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
     // Reject invalid text now, because in the store it would fail the whole batch.
@@ -42,12 +44,21 @@ pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
 
 /// Writes the user's inbox rows, so that a read sees all that was delivered before.
 pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId, user: UserId) -> Result<(), Refusal> {
-    flush_for(shared, slot, store, FlushScope::User(user)).await.map(drop)
+    let inbox_writer = shared.mailboxes.inbox_writer(store).ok_or(Refusal::Internal)?;
+    let flushed = timeout(FLUSH_TIMEOUT, inbox_writer.flush(slot, FlushScope::User(user))).await;
+    flushed.ok().flatten().ok_or(Refusal::StoreUnavailable)
 }
 
-async fn flush_for(shared: &Shared, slot: Slot, store: StoreId, scope: FlushScope) -> Result<Flushed, Refusal> {
-    let inbox_writer = shared.mailboxes.inbox_writer(store).ok_or(Refusal::Internal)?;
-    timeout(FLUSH_TIMEOUT, inbox_writer.flush(slot, scope)).await.ok().flatten().ok_or(Refusal::StoreUnavailable)
+/// Reads the user's mailbox in the owner's memory, with all that was delivered before.
+async fn read_mailbox<T: Send + 'static>(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    (user, part): (UserId, Part),
+    read: impl FnOnce(&Mailbox) -> T + Clone + Send + Sync + 'static,
+) -> Result<T, Refusal> {
+    let inbox_writer = shared.mailboxes.inbox_writer(serving.store).ok_or(Refusal::Internal)?;
+    let reading = inbox_writer.read(ServedUser { slot, epoch: serving.epoch, user }, part, read);
+    timeout(FLUSH_TIMEOUT, reading).await.map_err(|_| Refusal::StoreUnavailable)?
 }
 
 pub(super) async fn sync(
@@ -108,8 +119,11 @@ async fn page(
     order: PageOrder,
     limit: u32,
 ) -> Result<InboxPage, Refusal> {
-    for _ in 0..REWINDS_MAX {
-        let page = stored_page(shared, (slot, serving), user, order, limit).await?;
+    for _ in 0..ATTEMPTS_MAX {
+        let plan = move |mailbox: &Mailbox| mailbox.page(order, limit as usize);
+        let plan = read_mailbox(shared, (slot, serving), (user, Part::List), plan).await?.ok_or(Refusal::Internal)?;
+        let page = shared.store(serving)?.planned_page(slot, serving.epoch, user, plan).await;
+        let Some(page) = page.map_err(|error| shared.refusal(&error))? else { continue };
         let rows = page.rows.iter().chain(&page.large).map(|it| &it.row).collect();
         let ahead = rows_ahead(shared, (serving.store, user), rows).await?;
         if ahead.is_empty() {
@@ -120,30 +134,6 @@ async fn page(
     Err(Refusal::NotServing)
 }
 
-/// Reads a page by the mailbox's index, or else by reading all of its rows.
-async fn stored_page(
-    shared: &Shared,
-    (slot, serving): (Slot, Serving),
-    user: UserId,
-    order: PageOrder,
-    limit: u32,
-) -> Result<InboxPage, Refusal> {
-    let (store, epoch) = (shared.store(serving)?, serving.epoch);
-    let flushed = flush_for(shared, slot, serving.store, FlushScope::Page { user, epoch, order, limit }).await?;
-    let reading = async {
-        if let Some(plan) = flushed.plan
-            && let Some(page) = store.planned_page(slot, epoch, user, plan).await?
-        {
-            return Ok(page);
-        }
-        match order {
-            PageOrder::ChangedAfter(after) => store.sync_page(slot, epoch, user, after, limit).await,
-            PageOrder::NewestBelow(before) => store.inbox_page(slot, epoch, user, before, limit).await,
-        }
-    };
-    reading.await.map_err(|error| shared.refusal(&error))
-}
-
 /// The user's rows of these conversations, in order.
 pub(super) async fn rows(
     shared: &Shared,
@@ -151,21 +141,67 @@ pub(super) async fn rows(
     user: UserId,
     conversations: &[ConversationId],
 ) -> Result<Vec<InboxRow>, Refusal> {
-    flush(shared, slot, serving.store, user).await?;
-    let stored = shared.store(serving)?.inbox_rows(slot, serving.epoch, user, conversations).await;
-    let mut rows = up_to_date(shared, stored.map_err(|error| shared.refusal(&error))?.into_values().collect()).await?;
+    let ids = conversations.to_vec();
+    let known = read_mailbox(shared, (slot, serving), (user, Part::Head), move |it| known_rows(it, &ids)).await?;
+    let stored = complete_rows(shared, (slot, serving), (user, conversations), known).await?;
+    let mut rows = up_to_date(shared, stored).await?;
     rows.sort_by_key(|row| conversations.iter().position(|it| *it == row.conversation));
     Ok(rows)
 }
 
-/// The user's rows that may have unread messages, from memory. The caller must check the slot's fence.
+/// Like [`rows`], in any order, and without waiting for deliveries.
+pub(super) async fn committed_rows(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    user: UserId,
+    conversations: &[ConversationId],
+) -> Result<Vec<StoredInboxRow>, Refusal> {
+    let inbox_writer = shared.mailboxes.inbox_writer(serving.store).ok_or(Refusal::Internal)?;
+    let (served, ids) = ([ServedUser { slot, epoch: serving.epoch, user }], conversations.to_vec());
+    let known = inbox_writer.peek(&served, move |it, _| Some(known_rows(it, &ids))).await.pop().flatten();
+    complete_rows(shared, (slot, serving), (user, conversations), known.unwrap_or_default()).await
+}
+
+/// The rows that are in memory, and `None` for those that are known not to exist.
+type KnownRows = HashMap<ConversationId, Option<StoredInboxRow>>;
+
+fn known_rows(mailbox: &Mailbox, conversations: &[ConversationId]) -> KnownRows {
+    conversations.iter().filter_map(|&id| Some((id, mailbox.row(id)?.cloned()))).collect()
+}
+
+async fn complete_rows(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    (user, conversations): (UserId, &[ConversationId]),
+    known: KnownRows,
+) -> Result<Vec<StoredInboxRow>, Refusal> {
+    let unknown = Vec::from_iter(conversations.iter().copied().filter(|id| !known.contains_key(id)));
+    let stored = shared.store(serving)?.inbox_rows(slot, serving.epoch, user, &unknown).await;
+    Ok(known.into_values().flatten().chain(stored.map_err(|error| shared.refusal(&error))?.into_values()).collect())
+}
+
+/// The user's rows that may have unread messages.
 pub(super) async fn unread_rows(
     shared: &Shared,
     (slot, serving): (Slot, Serving),
     user: UserId,
 ) -> Result<Vec<UnreadRow>, Refusal> {
-    let flushed = flush_for(shared, slot, serving.store, FlushScope::Unread { user, epoch: serving.epoch }).await?;
-    flushed.unread.ok_or(Refusal::NotServing)
+    read_mailbox(shared, (slot, serving), (user, Part::Unread), Mailbox::unread_rows).await?.ok_or(Refusal::Internal)
+}
+
+/// The profiles of those users who have one, in order of their ids.
+pub(super) async fn profiles(
+    shared: Arc<Shared>,
+    store: Arc<Store>,
+    users: Vec<ServedUser>,
+) -> Result<Vec<ProfileRecord>, StoreError> {
+    let inbox_writer = shared.mailboxes.inbox_writer(store.id()).ok_or(StoreError::NotOwner)?;
+    let known = inbox_writer.peek(&users, |mailbox, _| Some(mailbox.profile()?.map(|it| it.record.clone()))).await;
+    let unknown = Vec::from_iter(users.iter().zip(&known).filter(|(_, it)| it.is_none()).map(|(user, _)| *user));
+    let mut found = store.profiles_of(&unknown).await?;
+    found.extend(known.into_iter().flatten().flatten());
+    found.sort_unstable_by_key(|it| it.user);
+    Ok(found)
 }
 
 /// The rows that a list shows, with the newest events of the large groups, which come last.
@@ -190,10 +226,12 @@ pub(super) async fn blocks(
     serving: Serving,
     read: BlocksRead,
 ) -> Result<BlocksPage, Refusal> {
-    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store, read.user).await?;
-    let limit = read.limit.clamp(1, BLOCKS_PAGE_MAX);
-    let page = store.blocks_page(slot, serving.epoch, read.user, read.after, limit).await;
+    let (after, limit) = (read.after, read.limit.clamp(1, BLOCKS_PAGE_MAX));
+    let known = move |mailbox: &Mailbox| mailbox.blocks_page(after, limit as usize);
+    if let Some(page) = read_mailbox(&shared, (slot, serving), (read.user, Part::Blocks), known).await? {
+        return Ok(page);
+    }
+    let page = shared.store(serving)?.blocks_page(slot, serving.epoch, read.user, after, limit).await;
     page.map_err(|error| shared.refusal(&error))
 }
 

@@ -11,9 +11,9 @@ use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
     Open, Trace,
     cluster::{
-        CallReply, ConversationHeading, ConversationRead, ConversationSubject, ConversationView, GroupSize, InboxRead,
-        InboxRow, ListCall, NotifyCall, NotifyReply, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject,
-        Reader, Refusal,
+        CallReply, ConversationHeading, ConversationRead, ConversationSubject, GroupSize, InboxRead, InboxRow,
+        ListCall, NotifyCall, NotifyReply, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader,
+        Refusal,
     },
 };
 use tokio::time::timeout;
@@ -96,14 +96,12 @@ impl UserCall {
 
     async fn heading(&self, conversation: ConversationId) -> Result<ConversationHeading, Refusal> {
         let read = ConversationRead { conversation, reader: Reader::Member(self.user) };
-        let found = self.shared.store(self.serving)?.conversation(self.slot, self.serving.epoch, &read).await;
-        let found = found.map_err(|error| self.shared.refusal(&error))?.ok_or(Refusal::NotFound)?;
-        let settings = found.settings.value();
-        let (group, subject) = match found.view {
-            ConversationView::Group { name, .. } => (Some(name), ConversationSubject::default()),
-            ConversationView::Direct { .. } => {
-                (None, ConversationSubject { title: settings.title, picture_url: settings.picture_url })
-            }
+        let found = self.shared.store(self.serving)?.heading((self.slot, self.serving.epoch), &read).await;
+        let (group, settings) = found.map_err(|error| self.shared.refusal(&error))?.ok_or(Refusal::NotFound)?;
+        let settings = settings.value();
+        let subject = match group {
+            Some(_) => ConversationSubject::default(),
+            None => ConversationSubject { title: settings.title, picture_url: settings.picture_url },
         };
         Ok(ConversationHeading { group, r#type: settings.r#type, subject: Open::new(subject) })
     }

@@ -12,7 +12,10 @@ use tertulia_wire::{
     limits::GROUP_CHANGE_USERS_MAX,
 };
 
-use super::{Shared, mailboxes::flush};
+use super::{
+    Shared,
+    mailboxes::{committed_rows, flush},
+};
 use crate::cluster::slots::Serving;
 
 const SLOTS_AT_ONCE: usize = 4;
@@ -37,8 +40,8 @@ pub(super) async fn find(
     };
     if approach != Approach::Reach {
         // Most questions are about the peers in a list. Their rows are found by key, however large the mailbox is.
-        let rows = store.inbox_rows(slot, serving.epoch, user, &Vec::from_iter(read.others.iter().map(direct))).await;
-        let rows = rows.map_err(refusal)?.into_values().map(|stored| stored.row);
+        let ids = Vec::from_iter(read.others.iter().map(direct));
+        let rows = committed_rows(&shared, (slot, serving), user, &ids).await?.into_iter().map(|stored| stored.row);
         let rows = rows.filter(|row| {
             row.left_seq.is_none() && settles(row.fields.get().is_some_and(|it| it.accepted == Some(true)))
         });

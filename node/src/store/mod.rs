@@ -2,7 +2,7 @@
 //! connections that writes, always through a function that checks the fence first (`migrations/functions/fences.sql`).
 //!
 //! A slot's data is written through lanes only. Reads that decide something carry the epoch and check it in their own snapshot; the
-//! other reads here are made by an owner about to write, whose write is fenced.
+//! other reads here are loads by an owner, who checks the epoch before it acts on them.
 
 pub mod cache;
 mod connections;
@@ -26,7 +26,8 @@ use std::{
 };
 
 use deadpool_postgres::{
-    Connect, Manager, ManagerConfig, Object, Pool, PoolError, QueueMode, RecyclingMethod, Runtime, TimeoutType,
+    Connect, Manager, ManagerConfig, Object, Pool, PoolBuilder, PoolError, QueueMode, RecyclingMethod, Runtime,
+    TimeoutType,
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused, StoreUse, check_store, has_password};
@@ -56,6 +57,8 @@ pub use conversation::imported::{FoundEvent, SoughtEvent, SoughtReaction};
 pub use conversation::previews::{PreviewDetail, ServedSpan};
 pub use conversation::responses::StoredReactions;
 pub use conversation::sequel::{Sequel, SequelKey};
+pub use conversation::tails::Audience;
+use conversation::tails::Tails;
 pub use conversation::teams;
 pub use conversation::unwritten_marks::{MarksAhead, UnwrittenMarks};
 pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
@@ -84,7 +87,7 @@ pub use ownership::lease::{LeaseRequest, LeaseSession, StoredLease};
 pub use ownership::unset_keys::UnsetKeys;
 pub use user::blocks::{BlockKey, ServedPair, Sharing, StoredBlock, WatchPair};
 pub use user::direct::Candidate;
-pub use user::inbox::{InboxKey, InboxPage, MailboxHead, PagePlan, RowSummary, StoredInboxRow};
+pub use user::inbox::{InboxKey, InboxPage, MailboxHead, NEWEST_ROWS, PagePlan, RowSummary, StoredInboxRow};
 pub use user::notices::{
     DeviceState, NoticeFacts, StoredDevice, StoredNotice, Unnotified, UnnotifiedEvent, WrittenNotice,
 };
@@ -157,6 +160,7 @@ pub struct Store {
     feed_ends: Arc<FeedEnds>,
     unwritten_marks: UnwrittenMarks,
     unread_counts: user::unread_counts::UnreadCounts,
+    tails: Arc<Tails>,
     lane_clients: Arc<connections::idle::LaneClients>,
     is_migrated: Arc<AtomicBool>,
     unset_keys: UnsetKeys,
@@ -194,7 +198,9 @@ impl Store {
             reading
         };
         let reading = reading_within(STATEMENT_TIMEOUT);
-        let (pool, loads) = (make_pool(&reading, pool_size), make_pool(&reading, LOADS_POOL_SIZE));
+        let tails = Arc::new(Tails::default());
+        let pool = pool_builder(&reading, pool_size).post_create(tails.outdating_hook()).build().expect(HAS_RUNTIME);
+        let loads = make_pool(&reading, LOADS_POOL_SIZE);
         let quick = make_pool(&reading_within(QUICK_TIMEOUT), QUICK_POOL_SIZE);
         let standbys = reading.standby().map(|dsn| Arc::new(Standbys::new(id, &dsn, pool_size)));
         let (turns, meter) = (Turns::new(pool_size), Arc::new(StoreMeter::new(id)));
@@ -218,6 +224,7 @@ impl Store {
             feed_ends: Arc::default(),
             unwritten_marks: UnwrittenMarks::default(),
             unread_counts: user::unread_counts::UnreadCounts::default(),
+            tails,
             lane_clients: Arc::default(),
             failures: Arc::default(),
             sightings: Arc::default(),
@@ -370,7 +377,13 @@ impl Connect for ToStore {
     }
 }
 
+const HAS_RUNTIME: &str = "a runtime is given, which is all that can be missing";
+
 fn make_pool(dsn: &Dsn, size: usize) -> Pool {
+    pool_builder(dsn, size).build().expect(HAS_RUNTIME)
+}
+
+fn pool_builder(dsn: &Dsn, size: usize) -> PoolBuilder {
     let config: &tokio_postgres::Config = dsn;
     let recycling = ManagerConfig { recycling_method: RecyclingMethod::Fast };
     let manager = Manager::from_connect(config.clone(), ToStore(dsn.clone()), recycling);
@@ -382,8 +395,6 @@ fn make_pool(dsn: &Dsn, size: usize) -> Pool {
         .wait_timeout(Some(POOL_TIMEOUT))
         .create_timeout(Some(CONNECT_TIMEOUT))
         .recycle_timeout(Some(CONNECT_TIMEOUT))
-        .build()
-        .expect("a runtime is given, which is all that can be missing")
 }
 
 /// The `application_name` of this process's connections. Operators use it, and so does a new owner to terminate them.

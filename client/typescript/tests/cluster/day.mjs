@@ -2,7 +2,7 @@
 // TOKEN.
 //
 // It performs one action for each line that it reads, waits until the client is quiet, and prints a line of JSON: the
-// commands that were sent, the bytes that came, and after a first start the bytes until 20 rows had names and previews.
+// commands that were sent, the frames both ways, the bytes that came, and after a first start the bytes until 20 rows had names and previews.
 
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
@@ -23,7 +23,7 @@ const SLOW_BYTES_PER_MS = 8;
 const [url, userId, token] = process.argv.slice(2);
 
 let [sent, bytes, firstBytes, lastAtMs, connections] = [[], 0, undefined, 0, 0];
-let [client, list] = [null, null];
+let [client, list, frames] = [null, null, 0];
 const unanswered = new Set();
 
 class Recorded extends WebSocket {
@@ -32,7 +32,7 @@ class Recorded extends WebSocket {
     connections++;
     unanswered.clear();
     this.on("message", (frame) => {
-      [bytes, lastAtMs] = [bytes + frame.length, Date.now()];
+      [frames, bytes, lastAtMs] = [frames + 1, bytes + frame.length, Date.now()];
       for (const { id } of [JSON.parse(frame)].flat()) unanswered.delete(id);
     });
   }
@@ -42,7 +42,7 @@ class Recorded extends WebSocket {
       sent.push(command);
       if (command.id !== undefined) unanswered.add(command.id);
     }
-    lastAtMs = Date.now();
+    [frames, lastAtMs] = [frames + 1, Date.now()];
     super.send(frame);
   }
 }
@@ -131,7 +131,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   await ACTIONS[action](argument);
   await quiet();
   const { items } = list.getSnapshot();
-  console.log(JSON.stringify({ sent, bytes, firstBytes, connections, rows: items.length, badge: client.badge }));
-  [sent, bytes, firstBytes, connections] = [[], 0, undefined, 0];
+  console.log(JSON.stringify({ sent, frames, bytes, firstBytes, connections, rows: items.length, badge: client.badge }));
+  [sent, frames, bytes, firstBytes, connections] = [[], 0, 0, undefined, 0];
 }
 await client?.stop();

@@ -394,6 +394,7 @@ impl Committer {
             }
             false => awaiting,
         };
+        let tails = self.lane.store().take_tails(batch);
         let mut outcome = self.lane.append(batch).await;
         let was_known = !matches!(outcome, Err(StoreError::Unavailable(_) | StoreError::LaneFenced));
         while let Err(StoreError::Unavailable(_) | StoreError::LaneFenced) = outcome {
@@ -429,6 +430,7 @@ impl Committer {
             Ok(()) => {
                 record_commit(&awaiting, batch.events.len(), started.elapsed());
                 self.log.confirm(batch);
+                self.lane.store().extend_tails(tails, batch, |id, first| self.log.audience(id, first));
                 self.journal.confirm(batch, self.started.elapsed());
                 let slots = batch.events.iter().map(|event| event.slot);
                 self.outputs.meter.committed(self.lane.store_id(), slots, started.elapsed());

@@ -10,7 +10,7 @@ mod wanted;
 use std::collections::{BTreeMap, HashMap};
 
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
+use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Seq, Slot};
 use tertulia_wire::cluster::{Action, Append, CallReply, GroupSize, Refusal};
 
 use self::acknowledgements::appended_whole;
@@ -24,12 +24,12 @@ use super::{
         self,
         answers::OpenAnswers,
         context::{CommandContext, Decision, Due, Moment, OwnedSlot},
-        conversation::{Conversation, Existence, Kind, Recent},
+        conversation::{Conversation, Existence, Kind, Member, Recent},
         deletion, followers, live, standing,
         streams::Streams,
     },
 };
-use crate::store::{AppendBatch, StoredConversation, TakenSlot};
+use crate::store::{AppendBatch, Audience, StoredConversation, TakenSlot};
 
 /// The capacity of each generation of a lane's conversation cache. Groups weigh more than one.
 const CONVERSATIONS: usize = 32 * 1024;
@@ -99,6 +99,20 @@ impl Log {
     /// The creation time of a cached conversation. `None` if it has no event.
     pub(super) fn created_at_ms(&self, id: ConversationId) -> Option<i64> {
         self.conversations.peek(&id).filter(|it| it.last_seq.get() > 0).map(|it| it.created_at_ms)
+    }
+
+    /// Who reads a conversation's tail from `first` on. `None` if it may have readers who are not cached, or who see less.
+    pub(super) fn audience(&self, id: ConversationId, first: Seq) -> Option<Audience> {
+        let conversation = self.conversations.peek(&id).filter(|it| !it.is_large() && it.followers.is_none())?;
+        let sees_all =
+            |(user, it): (_, &Member)| (it.joined_seq <= first && it.past.cleared_seq < first).then_some(user);
+        let mut members: Vec<_> = conversation.present().map(sees_all).collect::<Option<_>>()?;
+        members.sort_unstable();
+        let name = match &conversation.kind {
+            Kind::Direct(_) => None,
+            Kind::Group { name, .. } => Some(name.clone()),
+        };
+        Some(Audience { members, name, settings: conversation.settings.clone() })
     }
 
     pub fn open_slots(&self) -> Vec<Slot> {

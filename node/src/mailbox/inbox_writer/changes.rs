@@ -68,7 +68,7 @@ impl Changes {
     pub fn batch(
         &mut self,
         acknowledged: impl IntoIterator<Item = Slot>,
-        memory: &mut Memory,
+        memory: &Memory,
         slots: &HashMap<Slot, Epoch>,
     ) -> (FoldBatch, HashSet<Slot>) {
         let mut batch = FoldBatch { rows_only_advance: true, ..FoldBatch::default() };
@@ -121,7 +121,7 @@ mod tests {
     fn a_batch_without_changes_is_still_fenced_by_its_slots_epoch() {
         let (slot, epoch) = (Slot::new(5), Epoch::new(1));
         let slots = HashMap::from([(slot, epoch), (Slot::new(6), epoch)]);
-        let (batch, lost) = Changes::default().batch([slot], &mut Memory::new(), &slots);
+        let (batch, lost) = Changes::default().batch([slot], &Memory::new(), &slots);
         assert_eq!((batch.slots, batch.rows.len(), lost.len()), (vec![(slot, epoch)], 0, 0));
     }
 }

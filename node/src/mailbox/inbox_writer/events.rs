@@ -58,7 +58,7 @@ impl InboxWriter {
     }
 
     /// The row including uncommitted changes. `None` if it is not cached, `Some(None)` if it does not exist.
-    fn row<'a>(&'a mut self, changes: &'a Changes, key: &RowKey) -> Option<Option<&'a InboxRow>> {
+    fn row<'a>(&'a self, changes: &'a Changes, key: &RowKey) -> Option<Option<&'a InboxRow>> {
         match changes.rows.get(key).or_else(|| self.unwritten.row(key)) {
             Some((_, row)) => Some(Some(row)),
             None => self.memory.row(key),

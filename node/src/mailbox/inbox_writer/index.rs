@@ -1,4 +1,4 @@
-//! The rows of one large mailbox in the orders of its pages, so that a page reads only its own rows. Pure.
+//! The rows of one mailbox in the orders of its pages, so that a page needs only its own rows. Pure.
 //!
 //! The store has no such indexes, because each update of a row would then have to write index entries too.
 
@@ -44,6 +44,10 @@ impl MailboxIndex {
         self.rows.len()
     }
 
+    pub fn has(&self, conversation: ConversationId) -> bool {
+        self.rows.contains_key(&conversation)
+    }
+
     /// `None` removes the row.
     pub fn set(&mut self, conversation: ConversationId, summary: Option<RowSummary>) {
         if let Some(old) = self.rows.remove(&conversation) {
@@ -78,6 +82,7 @@ impl MailboxIndex {
             large: head.large.iter().map(|(conversation, _)| *conversation).collect(),
             rev: head.rev,
             unread: self.unread,
+            known: HashMap::new(),
         }
     }
 }

@@ -10,7 +10,7 @@ use tertulia_wire::{
 use super::{InboxWriter, changes::Changes, memory::Memory};
 use crate::mailbox::{fold, updates::SessionUpdate};
 
-pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, slot: Slot, keep: &Keep) {
+pub(super) fn decide(memory: &Memory, changes: &mut Changes, slot: Slot, keep: &Keep) {
     let key = (keep.user, keep.conversation);
     let row = changes.rows.get(&key).map(|(_, row)| row).or_else(|| memory.row(&key).flatten());
     if let Some(changed) = row.and_then(|row| fold::keep(row, keep)) {

@@ -1,39 +1,33 @@
-//! An inbox writer's cache of the store. It holds only committed state.
+//! An inbox writer's cache of the store: a [`Mailbox`] for each user who was active lately. It holds only committed state,
+//! and evicts only between rounds.
 
-use std::collections::HashSet;
+mod load;
 
-use futures_util::future::try_join_all;
 use tertulia_shard_map::{Generations, Slot, UserId};
-use tertulia_wire::cluster::{ConversationView, GroupSize, InboxRow};
+use tertulia_wire::cluster::{ConversationView, InboxRow};
 
 use super::{
     changes::{BlockSeen, Changes, RowKey},
-    index::MailboxIndex,
-    queue::{FlushScope, Flushed, FoldEntry, FoldItem, PersonWork, Rewind, Round},
+    mailbox::Mailbox,
+    queue::{FoldEntry, FoldItem},
 };
 use crate::{
     mailbox::fold::{only_advances, peer_of},
-    store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile, UnreadRows},
+    store::{BlockKey, FoldBatch, MailboxHead, StoredBlock, StoredProfile},
 };
 
-/// The capacity of each generation of each cache.
-const REMEMBERED: usize = 64 * 1024;
-/// This many bytes of a row's or profile's extensible fields count as one more cache entry.
-const FIELD_BYTES_PER_WEIGHT: usize = 2048;
-/// A mailbox with at least this many rows gets a [`MailboxIndex`] at its first page. The store reads a smaller one whole.
-const INDEXED_ROWS_MIN: u64 = 64;
-/// The most rows in all [`MailboxIndex`]es, per cache generation.
-const INDEXED_ROWS_MAX: usize = 256 * 1024;
-/// The most entries in all [`UnreadRows`], per cache generation.
-const UNREAD_ROWS_MAX: usize = 256 * 1024;
+/// The size of each generation of the cache.
+const GENERATION_BYTES: usize = 64 << 20;
+/// The capacity of each generation of [`BlockSeen`]s.
+const SEEN_MAX: usize = 64 * 1024;
 
 pub(super) struct Memory {
-    rows: Generations<RowKey, (Slot, Option<InboxRow>)>,
-    heads: Generations<UserId, (Slot, MailboxHead)>,
-    indexes: Generations<UserId, (Slot, MailboxIndex)>,
-    unread: Generations<UserId, (Slot, UnreadRows)>,
-    blocks: Generations<BlockKey, (StoredBlock, BlockSeen)>,
-    profiles: Generations<UserId, (Slot, Option<StoredProfile>)>,
+    mailboxes: Generations<UserId, Box<Mailbox>>,
+    /// The store does not have these, so they outlast the mailboxes.
+    seen: Generations<BlockKey, BlockSeen>,
+    overfull: Vec<UserId>,
+    /// The writer's connection with which the mailboxes were kept.
+    connection: i64,
 }
 
 /// The key of the recipient's block record that this item can change. `None` unless it is a direct conversation's
@@ -47,56 +41,70 @@ pub(super) fn block_key(slot: Slot, item: &FoldItem) -> Option<BlockKey> {
 
 impl Memory {
     pub fn new() -> Self {
-        Self {
-            rows: Generations::new(REMEMBERED),
-            heads: Generations::new(REMEMBERED),
-            indexes: Generations::new(INDEXED_ROWS_MAX),
-            unread: Generations::in_rounds(UNREAD_ROWS_MAX),
-            blocks: Generations::new(REMEMBERED),
-            profiles: Generations::new(REMEMBERED),
+        let (mailboxes, seen) = (Generations::in_rounds(GENERATION_BYTES), Generations::new(SEEN_MAX));
+        Self { mailboxes, seen, overfull: Vec::new(), connection: 0 }
+    }
+
+    /// Evicts before a round. Over a new connection the store may have lost commits, so all mailboxes go then.
+    pub fn make_room(&mut self, connection: i64) {
+        if std::mem::replace(&mut self.connection, connection) != connection {
+            self.mailboxes = Generations::in_rounds(GENERATION_BYTES);
         }
+        for user in std::mem::take(&mut self.overfull) {
+            if let Some(slot) = self.mailbox(user).map(|it| it.slot) {
+                self.change(slot, user, Mailbox::forget_rows_and_blocks);
+            }
+        }
+        self.mailboxes.make_room();
+    }
+
+    /// Whether the writer still has the connection with which the round began.
+    pub const fn is_of(&self, connection: i64) -> bool {
+        self.connection == connection
     }
 
     pub fn forget_slot(&mut self, slot: Slot) {
-        self.rows.retain(|_, (of, _)| *of != slot);
-        self.heads.retain(|_, (of, _)| *of != slot);
-        self.indexes.retain(|_, (of, _)| *of != slot);
-        self.unread.retain(|_, (of, _)| *of != slot);
-        self.blocks.retain(|key, _| key.slot != slot);
-        self.profiles.retain(|_, (of, _)| *of != slot);
+        self.mailboxes.retain(|_, mailbox| mailbox.slot != slot);
+        self.seen.retain(|key, _| key.slot != slot);
+    }
+
+    pub fn mailbox(&self, user: UserId) -> Option<&Mailbox> {
+        self.mailboxes.peek(&user).map(Box::as_ref)
+    }
+
+    /// Marks the mailbox as used.
+    fn touch(&mut self, user: UserId) -> Option<&mut Mailbox> {
+        self.mailboxes.get_mut(&user).map(Box::as_mut)
+    }
+
+    fn change(&mut self, slot: Slot, user: UserId, change: impl FnOnce(&mut Mailbox)) {
+        if !self.mailboxes.contains(&user) {
+            self.mailboxes.insert(user, Box::new(Mailbox::new(slot)));
+        }
+        let Some(mailbox) = self.mailboxes.get_mut(&user) else { return };
+        change(mailbox);
+        if mailbox.is_overfull() && self.overfull.last() != Some(&user) {
+            self.overfull.push(user);
+        }
+        self.mailboxes.reweigh(&user, |mailbox| mailbox.bytes());
     }
 
     /// `None` if the row is not cached, `Some(None)` if it is known not to exist.
-    pub fn row(&mut self, key: &RowKey) -> Option<Option<&InboxRow>> {
-        self.rows.get_mut(key).map(|(_, row)| row.as_ref())
+    pub fn row(&self, &(user, conversation): &RowKey) -> Option<Option<&InboxRow>> {
+        Some(self.mailbox(user)?.row(conversation)?.map(|stored| &stored.row))
     }
 
     /// Whether the committed row is known, and `row` differs from it only in its positions.
-    pub fn only_advances(&mut self, key: &RowKey, row: &InboxRow) -> bool {
+    pub fn only_advances(&self, key: &RowKey, row: &InboxRow) -> bool {
         self.row(key).flatten().is_some_and(|committed| only_advances(committed, row))
     }
 
-    /// What the cache knows for a reader whose rows were just written.
-    pub fn flushed(&mut self, scope: FlushScope) -> Flushed {
-        match scope {
-            FlushScope::Slot | FlushScope::User(_) => Flushed::default(),
-            FlushScope::Page { user, order, limit, .. } => {
-                let indexed = self.indexes.get_mut(&user).zip(self.heads.get_mut(&user));
-                let plan = indexed.map(|((_, index), (_, head))| index.plan(head, order, limit as usize));
-                Flushed { plan, unread: None }
-            }
-            FlushScope::Unread { user, .. } => {
-                Flushed { plan: None, unread: self.unread.get_mut(&user).map(|(_, rows)| rows.to_vec()) }
-            }
-        }
+    pub fn head(&self, user: UserId) -> Option<&MailboxHead> {
+        self.mailbox(user)?.head.as_ref()
     }
 
-    pub fn head(&mut self, user: UserId) -> Option<&MailboxHead> {
-        self.heads.get_mut(&user).map(|(_, head)| &*head)
-    }
-
-    pub fn block(&mut self, key: &BlockKey) -> Option<(StoredBlock, BlockSeen)> {
-        self.blocks.get_mut(key).copied()
+    pub fn block(&self, key: &BlockKey) -> Option<(StoredBlock, BlockSeen)> {
+        Some((self.mailbox(key.user)?.block(key.other)?, self.seen.peek(key).copied().unwrap_or_default()))
     }
 
     /// Whether the standing's block differs from the cached one or, if none is cached, whether it has one.
@@ -104,189 +112,37 @@ impl Memory {
         let Some(key) = block_key(slot, item) else { return false };
         let FoldEntry::Standing(update) = &*item.entry else { return false };
         let (is_own, blocks) = (update.standing.user == item.user, update.standing.blocks_peer);
-        match self.blocks.peek(&key) {
-            Some((known, _)) if is_own => known.by_user != blocks,
-            Some((known, _)) => known.by_other != blocks,
+        match self.mailbox(key.user).and_then(|mailbox| mailbox.block(key.other)) {
+            Some(known) if is_own => known.by_user != blocks,
+            Some(known) => known.by_other != blocks,
             None => blocks || matches!(update.view, ConversationView::Direct { blocked: true, .. }),
         }
     }
 
     /// `None` if the profile is not cached, `Some(None)` if it is known not to exist.
-    pub fn profile(&mut self, user: UserId) -> Option<Option<&StoredProfile>> {
-        self.profiles.get_mut(&user).map(|(_, profile)| profile.as_ref())
-    }
-
-    /// Loads the uncached state that the round needs.
-    ///
-    /// Cached entries are marked as used first, so that loading does not evict them.
-    pub async fn load(&mut self, store: &Store, round: &Round) -> Result<(), StoreError> {
-        let mut wanted = MissingRows::default();
-        self.unread.make_room();
-        for fold in &round.folds {
-            for item in &fold.items {
-                self.want(fold.slot, item, &mut wanted);
-            }
-        }
-        for person in &round.people {
-            self.want_head(person.slot, person.user, &mut wanted);
-            if let PersonWork::Keep(keep) = &person.what {
-                // The mute was first stored beside the row, and applies even if there is no row yet.
-                if keep.change.get().is_some_and(|it| it.muted_until_ms.is_some()) {
-                    self.unread.remove(&person.user);
-                }
-                self.want_row(
-                    InboxKey { slot: person.slot, user: person.user, conversation: keep.conversation },
-                    &mut wanted,
-                );
-            }
-            if let PersonWork::Rewind(rows) = &person.what {
-                for &Rewind { conversation, .. } in rows {
-                    self.want_row(InboxKey { slot: person.slot, user: person.user, conversation }, &mut wanted);
-                }
-            }
-            if self.profiles.get_mut(&person.user).is_none() && wanted.seen_profiles.insert(person.user) {
-                wanted.profiles.push((person.slot, person.user));
-            }
-        }
-        let mut pages = Vec::new();
-        for flush in &round.flushes {
-            match flush.scope {
-                FlushScope::Page { user, .. } => {
-                    self.want_head(flush.slot, user, &mut wanted);
-                    pages.push((flush.slot, user));
-                }
-                FlushScope::Unread { user, .. } if self.unread.get_mut(&user).is_none() => {
-                    wanted.unread.push((flush.slot, user));
-                }
-                _ => {}
-            }
-        }
-        wanted.unread.sort_unstable();
-        wanted.unread.dedup();
-        let (unread, heads, rows, blocks, profiles) = tokio::try_join!(
-            store.load_unread_rows(&wanted.unread),
-            async { if wanted.heads.is_empty() { Ok(Vec::new()) } else { store.load_mailboxes(&wanted.heads).await } },
-            async { if wanted.rows.is_empty() { Ok(Vec::new()) } else { store.load_inbox_rows(&wanted.rows).await } },
-            async { if wanted.blocks.is_empty() { Ok(Vec::new()) } else { store.load_blocks(&wanted.blocks).await } },
-            async {
-                if wanted.profiles.is_empty() { Ok(Vec::new()) } else { store.load_profiles(&wanted.profiles).await }
-            },
-        )?;
-        for ((slot, user), rows) in wanted.unread.into_iter().zip(unread) {
-            let weight = rows.weight();
-            self.unread.insert_weighed(user, (slot, rows), weight);
-        }
-        for ((slot, user), head) in wanted.heads.into_iter().zip(heads) {
-            self.heads.insert(user, (slot, head));
-        }
-        for (key, row) in wanted.rows.into_iter().zip(rows) {
-            self.remember_row((key.user, key.conversation), key.slot, row.map(|stored| stored.row));
-        }
-        for (key, block) in wanted.blocks.into_iter().zip(blocks) {
-            self.blocks.insert(key, (block, BlockSeen::default()));
-        }
-        for ((slot, user), profile) in wanted.profiles.into_iter().zip(profiles) {
-            self.remember_profile(user, slot, profile);
-        }
-        self.load_indexes(store, &pages).await
-    }
-
-    async fn load_indexes(&mut self, store: &Store, pages: &[(Slot, UserId)]) -> Result<(), StoreError> {
-        let is_large = |user| self.heads.peek(user).is_some_and(|(_, head)| head.rows >= INDEXED_ROWS_MIN);
-        let wanted: HashSet<_> =
-            pages.iter().filter(|(_, user)| is_large(user) && !self.indexes.contains(user)).collect();
-        let loaded = try_join_all(wanted.iter().map(|(slot, user)| store.load_row_summaries(*slot, *user))).await?;
-        for (&(slot, user), rows) in wanted.into_iter().zip(loaded) {
-            let weight = rows.len();
-            self.indexes.insert_weighed(user, (slot, MailboxIndex::new(rows)), weight);
-        }
-        Ok(())
-    }
-
-    fn want(&mut self, slot: Slot, item: &FoldItem, wanted: &mut MissingRows) {
-        self.want_head(slot, item.user, wanted);
-        let conversation = match &*item.entry {
-            FoldEntry::Event(event) => event.conversation,
-            FoldEntry::Standing(update) => update.conversation,
-        };
-        self.want_row(InboxKey { slot, user: item.user, conversation }, wanted);
-        if let Some(key) = block_key(slot, item)
-            && self.blocks.get_mut(&key).is_none()
-            && wanted.seen_blocks.insert(key)
-        {
-            wanted.blocks.push(key);
-        }
-    }
-
-    fn want_row(&mut self, key: InboxKey, wanted: &mut MissingRows) {
-        let row = (key.user, key.conversation);
-        if self.rows.get_mut(&row).is_none() && wanted.seen_rows.insert(row) {
-            wanted.rows.push(key);
-        }
-    }
-
-    fn remember_row(&mut self, key: RowKey, slot: Slot, row: Option<InboxRow>) {
-        let weight = 1 + row.as_ref().map_or(0, |row| row.fields.len() / FIELD_BYTES_PER_WEIGHT);
-        self.rows.insert_weighed(key, (slot, row), weight);
-    }
-
-    fn remember_profile(&mut self, user: UserId, slot: Slot, profile: Option<StoredProfile>) {
-        let weight = 1 + profile.as_ref().map_or(0, |profile| profile.record.fields.len() / FIELD_BYTES_PER_WEIGHT);
-        self.profiles.insert_weighed(user, (slot, profile), weight);
-    }
-
-    fn want_head(&mut self, slot: Slot, user: UserId, wanted: &mut MissingRows) {
-        if self.heads.get_mut(&user).is_none() && wanted.seen_heads.insert(user) {
-            wanted.heads.push((slot, user));
-        }
+    pub fn profile(&self, user: UserId) -> Option<Option<&StoredProfile>> {
+        self.mailbox(user)?.profile()
     }
 
     /// Applies a committed batch to the cache.
     pub fn committed(&mut self, batch: FoldBatch) {
         for (slot, user, stored) in batch.rows {
-            if let Some((_, index)) = self.indexes.get_mut(&user) {
-                index.set(stored.row.conversation, stored.summary());
-                self.indexes.reweigh(&user, |(_, index)| index.rows());
-            }
-            let row = stored.row;
-            if let Some((_, unread)) = self.unread.get_mut(&user) {
-                unread.set(&row);
-                self.unread.reweigh(&user, |(_, unread)| unread.weight());
-            }
-            if let Some((_, head)) = self.heads.get_mut(&user) {
-                head.rows += u64::from(matches!(self.rows.peek(&(user, row.conversation)), Some((_, None))));
-                head.rev = head.rev.max(stored.rev);
-                head.large.retain(|(conversation, _)| *conversation != row.conversation);
-                if row.size == GroupSize::Large && row.left_seq.is_none() {
-                    head.large.push((row.conversation, row.first_seq()));
-                }
-            }
-            self.remember_row((user, row.conversation), slot, Some(row));
+            self.change(slot, user, |mailbox| mailbox.commit_row(stored));
+        }
+        for (key, block) in batch.blocks {
+            self.change(key.slot, key.user, |mailbox| mailbox.set_block(key.other, block));
         }
         for (slot, profile) in batch.profiles {
-            self.remember_profile(profile.record.user, slot, Some(profile));
+            self.change(slot, profile.record.user, |mailbox| mailbox.profile = Some(Some(profile)));
         }
     }
 
-    /// Caches the committed blocks, including those of which only the time changed.
+    /// Notes the standings that a committed round has seen, including those that changed no block.
     pub fn note_blocks(&mut self, changes: &Changes) {
         for (key, change) in &changes.blocks {
-            self.blocks.insert(*key, (change.now, change.seen));
+            self.seen.insert(*key, change.seen);
         }
     }
-}
-
-#[derive(Default)]
-struct MissingRows {
-    heads: Vec<(Slot, UserId)>,
-    unread: Vec<(Slot, UserId)>,
-    rows: Vec<InboxKey>,
-    blocks: Vec<BlockKey>,
-    profiles: Vec<(Slot, UserId)>,
-    seen_heads: HashSet<UserId>,
-    seen_rows: HashSet<RowKey>,
-    seen_blocks: HashSet<BlockKey>,
-    seen_profiles: HashSet<UserId>,
 }
 
 #[cfg(test)]
@@ -327,7 +183,7 @@ mod tests {
             assert!(!memory.would_change_block(SLOT, &update(by, false)), "a mark, as there are many");
         }
         let key = BlockKey { slot: SLOT, user: ANA, other: BEA };
-        memory.blocks.insert(key, (StoredBlock { by_user: true, by_other: false }, BlockSeen::default()));
+        memory.change(SLOT, key.user, |it| it.set_block(key.other, StoredBlock { by_user: true, by_other: false }));
         assert!(!memory.would_change_block(SLOT, &update(ANA, true)));
         assert!(memory.would_change_block(SLOT, &update(ANA, false)), "an unblock");
         assert!(memory.would_change_block(SLOT, &update(BEA, true)));

@@ -3,16 +3,19 @@
 //!
 //! The cache holds only committed state. A round collects its results in [`Changes`], which enter the cache after the
 //! commit. Rows whose positions alone have changed can wait in [`Unwritten`] for a later round, and so do all
-//! acknowledgements. A caller that reads positions from the store must [flush](InboxWriterHandle::flush) first.
+//! acknowledgements. [`reads`] are answered from the cache. A caller that reads positions from the store must
+//! [flush](InboxWriterHandle::flush) first.
 
 mod changes;
 mod commit;
 mod events;
 mod index;
 mod kept;
+mod mailbox;
 mod memory;
 mod people;
 mod queue;
+mod reads;
 mod sign_out;
 mod unwritten;
 
@@ -36,6 +39,7 @@ use self::{
     changes::{Changes, ProfileOrigin},
     memory::Memory,
     queue::{Control, Next, Round},
+    reads::{Confirmed, ReadJob},
     unwritten::{FoldedDelivery, Unwritten},
 };
 use super::{presence::PresenceHandle, updates::SessionUpdate};
@@ -46,8 +50,10 @@ use crate::{
 };
 
 pub use index::PageOrder;
-pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs, Rewind};
+pub use mailbox::Mailbox;
+pub use queue::{FlushScope, InboxWriterHandle, InboxWriterInputs, Rewind};
 pub(super) use queue::{FoldEntry, FoldItem, FoldJob, PersonJob, PersonReply, PersonWork, Start};
+pub use reads::Part;
 pub use sign_out::{SignOutJob, SignOutTarget};
 
 #[derive(Debug, Clone, Copy)]
@@ -173,6 +179,7 @@ impl InboxWriter {
     ) -> anyhow::Result<()> {
         let received = round.folds.len();
         self.drop_stale(&mut round);
+        self.memory.make_room(self.lane.connection());
         if let Err(error) = self.memory.load(self.lane.store(), &round).await {
             self.lane.store().warn("failed to load mailboxes", &error);
             self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
@@ -186,15 +193,22 @@ impl InboxWriter {
         // If a stream was dropped, write everything now: its sender retries only once the whole call is answered.
         round.writes_all |= round.folds.len() < received;
         let deliveries = self.choose_rows(&mut round, &mut changes);
+        if let Err(error) = self.memory.load_heads(self.lane.store(), &changes.rows).await {
+            self.lane.store().warn("failed to load mailboxes", &error);
+        }
         let first_seen_ms = clock::unix_ms();
-        let decide = |person: &mut PersonJob| !people::decide(&mut self.memory, &mut changes, person, first_seen_ms);
+        let decide = |person: &mut PersonJob| !people::decide(&self.memory, &mut changes, person, first_seen_ms);
         let refused: Vec<PersonJob> = round.people.extract_if(.., decide).collect();
         for person in refused {
             self.refuse(person).await;
         }
-        // Users' requests are answered from loaded state, so the commit must check their slots' fences too.
-        let acknowledged = deliveries.iter().map(|it| it.slot).chain(round.people.iter().map(|person| person.slot));
-        let (batch, lost) = changes.batch(acknowledged, &mut self.memory, &self.slots);
+        // Requests and reads are answered from loaded state, so the commit must check their slots' fences too.
+        let cached =
+            round.reads.iter().flat_map(|read| &read.users).filter(|it| self.memory.mailbox(it.user).is_some());
+        let answered = round.people.iter().map(|person| person.slot).chain(cached.map(|it| it.slot));
+        let (batch, lost) =
+            changes.batch(deliveries.iter().map(|it| it.slot).chain(answered), &self.memory, &self.slots);
+        let checked = if round.reads.is_empty() { HashMap::new() } else { batch.slots.iter().copied().collect() };
         let mut failed = self.commit(batch, inputs, stop).await?;
         failed.extend(lost);
 
@@ -206,9 +220,15 @@ impl InboxWriter {
         }
         self.publish(changes).await;
         for flush in round.flushes {
-            let _ = flush.done.send(self.memory.flushed(flush.scope));
+            let _ = flush.done.send(());
         }
+        self.answer_reads(round.reads, checked, &failed);
         Ok(())
+    }
+
+    fn answer_reads(&self, reads: Vec<ReadJob>, mut checked: HashMap<Slot, Epoch>, failed: &HashSet<Slot>) {
+        checked.retain(|slot, _| !failed.contains(slot) && self.memory.is_of(self.lane.connection()));
+        reads.into_iter().for_each(|read| (read.answer)(Confirmed { memory: &self.memory, slots: &checked }));
     }
 
     /// Removes jobs of old epochs and broken streams. Dropped deliveries are resent automatically, but users' requests
@@ -224,13 +244,9 @@ impl InboxWriter {
         for stale in round.people.extract_if(.., |person| self.slots.get(&person.slot) != Some(&person.epoch)) {
             stale.reply.refuse(Refusal::NotServing);
         }
-        // The cache must be of the reader's epoch.
-        for flush in &mut round.flushes {
-            if let FlushScope::Page { user, epoch, .. } | FlushScope::Unread { user, epoch } = flush.scope
-                && self.slots.get(&flush.slot) != Some(&epoch)
-            {
-                flush.scope = FlushScope::User(user);
-            }
+        // Nothing may be loaded for a slot that another owner can still write to.
+        for read in &mut round.reads {
+            read.users.retain(|it| self.slots.get(&it.slot) == Some(&it.epoch));
         }
     }
 
@@ -247,10 +263,11 @@ impl InboxWriter {
         for flush in &round.flushes {
             match flush.scope {
                 FlushScope::Slot => self.unwritten.take_slot(flush.slot, rows),
-                FlushScope::User(user) | FlushScope::Page { user, .. } | FlushScope::Unread { user, .. } => {
-                    self.unwritten.take_user(user, rows)
-                }
+                FlushScope::User(user) => self.unwritten.take_user(user, rows),
             }
+        }
+        for reader in round.reads.iter().filter(|read| read.part.is_some()).flat_map(|read| &read.users) {
+            self.unwritten.take_user(reader.user, rows);
         }
         self.unwritten.take_due(rows, now)
     }

@@ -24,7 +24,7 @@ use crate::{
 /// Applies the job to `changes`. Returns false if the user may not sign in.
 ///
 /// A new profile records `first_seen_ms`, unless it is imported.
-pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: i64) -> bool {
+pub(super) fn decide(memory: &Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: i64) -> bool {
     let committed = match memory.profile(job.user) {
         Some(committed) => committed.cloned(),
         // The profile was evicted from the cache. The job will be answered with `StoreUnavailable`.
@@ -99,7 +99,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
     true
 }
 
-fn rewind(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, rewind: &Rewind) {
+fn rewind(memory: &Memory, changes: &mut Changes, job: &PersonJob, rewind: &Rewind) {
     let key = (job.user, rewind.conversation);
     let row = changes.rows.get(&key).map(|(_, row)| row).or_else(|| memory.row(&key).flatten());
     if let Some(row) = row.filter(|row| row.last_event_id == rewind.lost) {

@@ -16,7 +16,7 @@ use tertulia_wire::{
     sanctions::SanctionChange,
 };
 use tokio::{
-    sync::{OwnedSemaphorePermit, mpsc, oneshot},
+    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
     time::{Instant, sleep_until},
 };
 use tokio_util::sync::CancellationToken;
@@ -28,22 +28,24 @@ use super::{
         fold::EventFacts,
         rewind::Remains,
     },
-    index::PageOrder,
     memory::Memory,
+    reads::ReadJob,
     sign_out::SignOutJob,
 };
-use crate::store::{PagePlan, UnreadRow};
 
 /// The most queued jobs. When full, deliveries must be resent and sessions get `Overloaded`. A [`Budget`] bounds the bytes.
 const CHANNEL: usize = 16 * 1024;
 /// A round with this many items starts without waiting for the interval. It holds its thread for a few milliseconds.
 const ITEMS_MAX: usize = 1024;
+/// The most queued peeks, so that they cannot fill the queue of a writer that is stuck.
+const PEEKS_MAX: usize = 2048;
 const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 pub enum Job {
     Fold(FoldJob),
     Person(PersonJob),
     Flush(FlushJob),
+    Read(ReadJob),
     /// The next round is to write all rows, because a sender waits for its acknowledgement.
     WriteSoon,
 }
@@ -51,7 +53,7 @@ pub enum Job {
 pub struct FlushJob {
     pub slot: Slot,
     pub scope: FlushScope,
-    pub done: oneshot::Sender<Flushed>,
+    pub done: oneshot::Sender<()>,
 }
 
 /// The rows that a reader needs in the store.
@@ -59,26 +61,6 @@ pub struct FlushJob {
 pub enum FlushScope {
     Slot,
     User(UserId),
-    /// As `User`, for a page of at most `limit` rows.
-    Page {
-        user: UserId,
-        epoch: Epoch,
-        order: PageOrder,
-        limit: u32,
-    },
-    /// As `User`, for the rows that may have unread messages.
-    Unread {
-        user: UserId,
-        epoch: Epoch,
-    },
-}
-
-#[derive(Debug, Default)]
-pub struct Flushed {
-    /// The rows of the page, if the mailbox is large enough to have an index.
-    pub plan: Option<PagePlan>,
-    /// For [`FlushScope::Unread`], unless the slot is not open at its epoch.
-    pub unread: Option<Vec<UnreadRow>>,
 }
 
 /// Opens and closes slots. Senders never wait, because changes of the map bound this queue.
@@ -194,7 +176,8 @@ pub struct Rewind {
 
 #[derive(Clone)]
 pub struct InboxWriterHandle {
-    jobs: mpsc::Sender<Job>,
+    pub(super) jobs: mpsc::Sender<Job>,
+    pub(super) peeks: Arc<Semaphore>,
     control: mpsc::UnboundedSender<Control>,
     budget: Budget,
 }
@@ -212,7 +195,7 @@ impl InboxWriterHandle {
         let (sender, jobs) = mpsc::channel(CHANNEL);
         let (control, control_rx) = mpsc::unbounded_channel();
         (
-            Self { jobs: sender, control, budget: Budget::new() },
+            Self { jobs: sender, peeks: Arc::new(Semaphore::new(PEEKS_MAX)), control, budget: Budget::new() },
             InboxWriterInputs { jobs, control: control_rx, given_back: 0 },
         )
     }
@@ -250,7 +233,7 @@ impl InboxWriterHandle {
     }
 
     /// Waits until all earlier deliveries to these rows are committed or dropped. `None` if the store is unreachable.
-    pub async fn flush(&self, slot: Slot, scope: FlushScope) -> Option<Flushed> {
+    pub async fn flush(&self, slot: Slot, scope: FlushScope) -> Option<()> {
         let (done, flushed) = oneshot::channel();
         self.jobs.send(Job::Flush(FlushJob { slot, scope, done })).await.ok()?;
         flushed.await.ok()
@@ -263,6 +246,7 @@ pub(super) struct Round {
     pub folds: Vec<FoldJob>,
     pub people: Vec<PersonJob>,
     pub flushes: Vec<FlushJob>,
+    pub reads: Vec<ReadJob>,
     pub writes_all: bool,
     items: usize,
     /// The slots that need a commit now, because a request is waiting or a block changes.
@@ -287,6 +271,11 @@ impl Round {
             Job::Flush(flush) => {
                 self.urgent.insert(flush.slot);
                 self.flushes.push(flush);
+            }
+            Job::Read(read) => {
+                self.items += read.users.len();
+                self.urgent.extend(read.users.iter().filter(|_| read.part.is_some()).map(|it| it.slot));
+                self.reads.push(read);
             }
             Job::WriteSoon => self.writes_all = true,
         }
@@ -342,7 +331,7 @@ impl InboxWriterInputs {
                     if round.items >= ITEMS_MAX || not_before <= Instant::now() {
                         return Next::Round(std::mem::take(round));
                     }
-                    if !round.urgent.is_empty() {
+                    if !round.urgent.is_empty() || !round.reads.is_empty() {
                         return Next::Urgent(round.take_urgent());
                     }
                 }
@@ -378,7 +367,7 @@ impl InboxWriterInputs {
                         broken.insert((fold.from, fold.slot));
                     }
                     Job::Person(person) => person.reply.refuse(Refusal::StoreUnavailable),
-                    Job::Flush(_) | Job::WriteSoon => {}
+                    Job::Flush(_) | Job::Read(_) | Job::WriteSoon => {}
                 },
             }
         }

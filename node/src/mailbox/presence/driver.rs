@@ -20,14 +20,14 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    super::{notify_ephemeral, pushes::Pushes},
+    super::{InboxWriterHandle, notify_ephemeral, pushes::Pushes},
     Fact, PresenceInputs, RedisHandle, Request,
     board::{Board, Effect, Load, Now, Ticket},
     loads::Loads,
 };
 use crate::{
     metrics as names,
-    store::{ServedPair, Sharing, Store, StoreError, Stores},
+    store::{PerStore, ServedPair, ServedUser, Sharing, Store, StoreError, Stores},
 };
 
 const TICK: Duration = Duration::from_millis(250);
@@ -39,6 +39,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub struct PresenceParts {
     pub(in super::super) inputs: PresenceInputs,
+    pub(in super::super) inbox_writers: PerStore<InboxWriterHandle>,
     pub(in super::super) stores: Stores,
     pub(in super::super) map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub(in super::super) redis: RedisHandle,
@@ -59,7 +60,7 @@ type Loaded = (Load, Vec<Result<bool, Refusal>>);
 
 /// Runs until `stop`.
 pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let PresenceParts { mut inputs, stores, map, redis, watches_max } = parts;
+    let PresenceParts { mut inputs, inbox_writers, stores, map, redis, watches_max } = parts;
     let mut driver = Driver {
         board: Board::new(watches_max),
         connections: HashMap::new(),
@@ -100,8 +101,8 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
         driver.perform(effects);
         driver.board.take_loads().into_iter().for_each(|load| loads.add(load));
         while let Some(load) = loads.start() {
-            let map = map.borrow().clone();
-            in_flight.push(look_up(stores.clone(), map, load).boxed());
+            let (map, mailboxes) = (map.borrow().clone(), inbox_writers.get(&load.store));
+            in_flight.push(look_up(stores.clone(), mailboxes, map, load).boxed());
         }
     }
     // Refuse the waiting requests now, so that their routers retry with the new owner.
@@ -121,29 +122,43 @@ fn now() -> Now {
     Now { at: Instant::now(), unix_ms: clock::unix_ms() }
 }
 
-async fn look_up(stores: Stores, map: Option<Arc<ShardMap>>, load: Load) -> Loaded {
+async fn look_up(
+    stores: Stores,
+    mailboxes: Option<Arc<InboxWriterHandle>>,
+    map: Option<Arc<ShardMap>>,
+    load: Load,
+) -> Loaded {
     let all = |refusal| vec![Err(refusal); load.pairs.len()];
-    let found = match stores.get(&load.store).zip(map) {
+    let found = match stores.get(&load.store).zip(mailboxes).zip(map) {
         None => all(Refusal::Internal),
-        Some((store, map)) => match timeout(LOAD_TIMEOUT, are_shared(&store, &stores, &map, &load.pairs)).await {
-            Ok(Ok(found)) => found,
-            Ok(Err(error)) => {
-                store.warn("failed to look up presence permissions", &error);
-                all(Refusal::StoreUnavailable)
+        Some(((store, mailboxes), map)) => {
+            match timeout(LOAD_TIMEOUT, are_shared(&store, &mailboxes, &stores, &map, &load.pairs)).await {
+                Ok(Ok(found)) => found,
+                Ok(Err(error)) => {
+                    store.warn("failed to look up presence permissions", &error);
+                    all(Refusal::StoreUnavailable)
+                }
+                Err(_) => all(Refusal::StoreUnavailable),
             }
-            Err(_) => all(Refusal::StoreUnavailable),
-        },
+        }
     };
     (load, found)
 }
 
 async fn are_shared(
     store: &Store,
+    mailboxes: &InboxWriterHandle,
     stores: &Stores,
     map: &ShardMap,
     pairs: &[ServedPair],
 ) -> Result<Vec<Result<bool, Refusal>>, StoreError> {
-    let found = store.presence_is_shared(pairs).await?;
+    let users =
+        Vec::from_iter(pairs.iter().map(|it| ServedUser { slot: it.slot, epoch: it.epoch, user: it.pair.user }));
+    let asked = pairs.to_vec();
+    let known = mailboxes.peek(&users, move |mailbox, index| mailbox.sharing(asked[index].pair)).await;
+    let unknown = Vec::from_iter(pairs.iter().zip(&known).filter(|(_, it)| it.is_none()).map(|(pair, _)| *pair));
+    let mut stored = store.presence_is_shared(&unknown).await?.into_iter();
+    let found = Vec::from_iter(known.into_iter().map(|known| known.or_else(|| stored.next().flatten())));
     let undecided = pairs.iter().zip(&found).filter(|(_, sharing)| **sharing == Some(Sharing::IfAccepted));
     let undecided = Vec::from_iter(undecided.map(|(it, _)| (it.pair.user, it.pair.watcher)));
     // Those logs can be in other stores, whose failure must not affect the other pairs.

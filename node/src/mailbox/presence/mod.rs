@@ -2,7 +2,7 @@
 //! Redis.
 //!
 //! A user is online while a session is attached and for a short grace period, so that a reconnect or a router restart
-//! causes no flicker. Visibility is read from the store for each new watch, and again when something that it depends on
+//! causes no flicker. Visibility is looked up for each new watch, and again when something that it depends on
 //! changes. [`board`] decides and [`driver`] does the IO. Nothing is stored. An update that a busy router cannot take
 //! is sent a little later.
 

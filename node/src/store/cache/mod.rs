@@ -43,6 +43,9 @@ impl Cache {
     /// A cached [`Store::history`](crate::store::Store::history). The page of a direct conversation is seldom read twice,
     /// and a single event costs the store no more than the check of a cached one, so those are not cached.
     pub async fn history(&self, at: At<'_>, read: &HistoryRead) -> Result<Option<HistoryEvents>, StoreError> {
+        if let Some(page) = at.store.history_from_tail((at.slot, at.epoch), read).await? {
+            return Ok(Some(page));
+        }
         match self.0.as_ref().filter(|_| !read.conversation.is_direct() && read.limit > 1) {
             Some(pages) => pages.history(at, read).await,
             None => Ok(at.store.history(at.slot, at.epoch, read).await?.map(super::FoundHistory::readable)),

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 
 use deadpool_postgres::Object;
 use futures_util::future::try_join_all;
-use tertulia_shard_map::Slot;
+use tertulia_shard_map::{Slot, UserId};
 use tokio_postgres::{Row, types::ToSql};
 
-use crate::store::{Store, StoreError, connections::planned::planned, slot_column};
+use crate::store::{Store, StoreError, connections::planned::planned, slot_column, user_column};
 
 pub(in crate::store) type Column = Box<dyn ToSql + Sync + Send>;
 
@@ -54,6 +54,27 @@ impl Store {
         }
         for (index, row) in self.rows_of_keys(&self.loader().await?, sql, keys, slot, columns).await? {
             found[index] = Some(read(&row)?);
+        }
+        Ok(found)
+    }
+
+    /// For each user, in order, up to `most` rows. `sql` takes the slot, the users and `most`.
+    pub(in crate::store) async fn load_lists<T: Clone>(
+        &self,
+        sql: &str,
+        users: &[(Slot, UserId)],
+        most: usize,
+        read: impl Fn(&Row) -> Result<T, StoreError>,
+    ) -> Result<Vec<Vec<T>>, StoreError> {
+        let mut found = vec![Vec::new(); users.len()];
+        if users.is_empty() {
+            return Ok(found);
+        }
+        let columns = |users: &[&(Slot, UserId)]| -> Vec<Column> {
+            vec![column_of(users, |(_, user)| user_column(*user)), Box::new(most as i64)]
+        };
+        for (index, row) in self.rows_of_keys(&self.loader().await?, sql, users, |(slot, _)| *slot, columns).await? {
+            found[index].push(read(&row)?);
         }
         Ok(found)
     }

@@ -14,7 +14,7 @@ use super::keys::Key;
 use crate::store::StoreError;
 
 /// The most keys of a merged statement.
-const KEYS_MAX: usize = 1024;
+pub(in crate::store) const KEYS_MAX: usize = 1024;
 /// How long a statement waits for the previous one of its kind, while further reads join it.
 const PATIENCE: Duration = Duration::from_millis(3);
 
@@ -32,9 +32,9 @@ impl WaitingKeys {
     }
 
     /// Moves the keys here, and returns the index of the first.
-    fn add(&self, keys: &mut Vec<Key>) -> Option<usize> {
+    fn add(&self, keys: &mut Vec<Key>, keys_max: usize) -> Option<usize> {
         let mut waiting = self.0.lock();
-        let all = waiting.as_mut().filter(|all| all.len() + keys.len() <= KEYS_MAX)?;
+        let all = waiting.as_mut().filter(|all| all.len() + keys.len() <= keys_max)?;
         let first = all.len();
         all.append(keys);
         Some(first)
@@ -52,10 +52,11 @@ impl MergedReads {
         &self,
         sql: &'static str,
         keys: Vec<Key>,
+        keys_max: usize,
         start: impl FnOnce(WaitingKeys) -> BoxFuture<'static, Result<Rows, StoreError>>,
     ) -> Result<Rows, StoreError> {
         let count = keys.len();
-        let (first, reading) = self.join(sql, keys, start);
+        let (first, reading) = self.join(sql, keys, keys_max, start);
         let rows = reading.await.map_err(StoreError::Merged)?;
         Ok(rows.lock()[first..first + count].iter_mut().map(std::mem::take).collect())
     }
@@ -64,12 +65,13 @@ impl MergedReads {
         &self,
         sql: &'static str,
         mut keys: Vec<Key>,
+        keys_max: usize,
         start: impl FnOnce(WaitingKeys) -> BoxFuture<'static, Result<Rows, StoreError>>,
     ) -> (usize, Shared<Reading>) {
         let mut newest = self.0.lock();
         let running = newest.get(sql).and_then(|(waiting, reading)| Some((waiting, reading.upgrade()?)));
         let previous = match running.filter(|(_, reading)| reading.peek().is_none()) {
-            Some((waiting, reading)) => match waiting.add(&mut keys) {
+            Some((waiting, reading)) => match waiting.add(&mut keys, keys_max) {
                 Some(first) => return (first, reading),
                 None => Some(reading),
             },
@@ -109,7 +111,7 @@ mod tests {
             }
             .boxed()
         };
-        reads.read("it", vec![vec![Value::Int(0)]; count], start).await.unwrap().len()
+        reads.read("it", vec![vec![Value::Int(0)]; count], KEYS_MAX, start).await.unwrap().len()
     }
 
     #[tokio::test]
@@ -123,8 +125,8 @@ mod tests {
     #[tokio::test]
     async fn a_read_neither_joins_a_statement_that_was_sent_nor_waits_long_for_it() {
         let (reads, sent) = (MergedReads::default(), Arc::default());
-        let hanging =
-            reads.read("it", vec![Vec::new()], |waiting| async { (waiting.take(), pending().await).1 }.boxed());
+        let hanging = reads
+            .read("it", vec![Vec::new()], KEYS_MAX, |waiting| async { (waiting.take(), pending().await).1 }.boxed());
         let later = async {
             tokio::time::sleep(PATIENCE).await;
             read(&reads, 1, &sent).await

@@ -17,7 +17,7 @@ use crate::metrics as names;
 use crate::store::{
     AppendBatch, REPLY_TIMEOUT, Store, StoreError,
     connections::keys::{Key, rows_of_each},
-    connections::merged_reads::WaitingKeys,
+    connections::merged_reads::{KEYS_MAX, WaitingKeys},
     ownership::claim::Params,
 };
 
@@ -28,6 +28,8 @@ pub(in crate::store) enum Query {
     HistoryBatch,
     /// The check that a cached page is still valid.
     Sight,
+    /// The check before an answer from memory.
+    Epoch,
     Conversation,
     Members,
     Heads,
@@ -56,6 +58,7 @@ impl Query {
             Self::History => "history",
             Self::HistoryBatch => "history_batch",
             Self::Sight => "sight",
+            Self::Epoch => "epoch",
             Self::Conversation => "conversation",
             Self::Members => "members",
             Self::Heads => "heads",
@@ -241,11 +244,39 @@ impl Store {
         statement: (Query, &'static str),
         keys: Vec<Key>,
     ) -> Result<Vec<Vec<Row>>, StoreError> {
+        self.merge(None, statement, keys, KEYS_MAX).await
+    }
+
+    /// For a read of up to `limit` events. It is merged only while a connection is free, so that one user's pages cannot
+    /// take the others' turns.
+    pub(in crate::store) async fn ask_page(
+        &self,
+        user: Option<UserId>,
+        statement: (Query, &'static str),
+        key: Key,
+        limit: u32,
+    ) -> Result<Vec<Row>, StoreError> {
+        let mut found = match limit {
+            ..=1 => self.ask_merged(statement, vec![key]).await?,
+            _ if self.turns.is_contended() => self.ask_alone(user, statement, vec![key]).await?,
+            _ => self.merge(user, statement, vec![key], KEYS_MAX / limit as usize).await?,
+        };
+        Ok(found.pop().unwrap_or_default())
+    }
+
+    /// Joins a statement if that then has at most `keys_max`, or else starts one in the user's turn.
+    async fn merge(
+        &self,
+        user: Option<UserId>,
+        statement: (Query, &'static str),
+        keys: Vec<Key>,
+        keys_max: usize,
+    ) -> Result<Vec<Vec<Row>>, StoreError> {
         let start = |waiting: WaitingKeys| {
             let store = self.clone();
-            async move { store.ask_for_keys(None, statement, || waiting.take()).await }.boxed()
+            async move { store.ask_for_keys(user, statement, || waiting.take()).await }.boxed()
         };
-        if keys.is_empty() { Ok(Vec::new()) } else { self.merged_reads.read(statement.1, keys, start).await }
+        if keys.is_empty() { Ok(Vec::new()) } else { self.merged_reads.read(statement.1, keys, keys_max, start).await }
     }
 
     /// [`ask_merged`](Self::ask_merged) for one key.

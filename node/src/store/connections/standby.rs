@@ -1,7 +1,7 @@
-//! Reads from standbys: old history pages and whole mailboxes, which are most of the data read.
+//! Reads from standbys: old history pages, which are most of the data read.
 //!
 //! A standby may lag, and does not know the slot's current owner. So a small query asks the primary at the same time
-//! for the owner, the reader's access and the newest change. Every change has its own id or rev, so if both report the
+//! for the owner, the reader's access and the newest change. Every change has its own id, so if both report the
 //! same one, the standby is current. Otherwise the primary serves the whole read. A standby whose history diverged
 //! after a loss has the slots at older epochs.
 

@@ -58,6 +58,11 @@ impl Turns {
         turn.await.ok()
     }
 
+    /// Whether a read would have to wait.
+    pub fn is_contended(&self) -> bool {
+        self.queue.lock().free == 0
+    }
+
     pub fn waiting(&self) -> usize {
         self.queue.lock().waiting.values().flatten().filter(|it| !it.is_closed()).count()
     }

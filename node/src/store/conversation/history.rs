@@ -231,12 +231,9 @@ impl Store {
         };
         let mut key = self.reader_key((slot, epoch), read.conversation, read.reader);
         key.extend([after.into(), Value::counter(Some(u64::from(read.limit) + 1)), last.into()]);
-        // A single event, as for a notification or a webhook, takes little time and is new.
-        if read.limit == 1 {
-            return found_history(&self.ask_one((Query::History, HISTORY), key).await?, read);
-        }
-        // Only older pages go to a standby. The newest has often just changed, so a standby would lag.
-        if read.range != HistoryRange::Latest {
+        // Only older pages go to a standby. The newest has often just changed, so a standby would lag. A single event, as for
+        // a webhook, is new too.
+        if read.range != HistoryRange::Latest && read.limit > 1 {
             let of_primary = async {
                 let rows =
                     self.read_as((Query::Sight, HEAD), (slot, epoch), read.conversation, read.reader, &[]).await?;
@@ -250,8 +247,7 @@ impl Store {
                 return Ok(found);
             }
         }
-        let found = self.ask_alone(read.reader.user(), (Query::History, HISTORY), vec![key]).await?;
-        found_history(&found[0], read)
+        found_history(&self.ask_page(read.reader.user(), (Query::History, HISTORY), key, read.limit).await?, read)
     }
 
     /// Like the latest page of [`history`](Self::history), but only with messages.

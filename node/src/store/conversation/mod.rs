@@ -15,6 +15,7 @@ pub(super) mod previews;
 pub(super) mod record;
 pub(super) mod responses;
 pub(super) mod sequel;
+pub(super) mod tails;
 pub mod teams;
 pub(super) mod threads;
 pub(super) mod unwritten_marks;

@@ -20,6 +20,7 @@ use crate::store::{
     conversation::details::has_expired,
     conversation::history::{owned, owner, size},
     conversation::record::open,
+    conversation::tails::Tail,
     conversation_column, counter, event_from,
     user::direct::is_blocked,
     user_column, user_from,
@@ -109,6 +110,22 @@ impl Store {
             last_seq: Seq::new(counter(last_seq)),
             settings: self.without_expired_pins((slot, epoch), read.conversation, open(row, 12)?).await?,
             is_follower: row.try_get(13)?,
+        }))
+    }
+
+    /// A group's name, and the settings. `None` as for [`conversation`](Self::conversation).
+    pub async fn heading(
+        &self,
+        (slot, epoch): (Slot, Epoch),
+        read: &ConversationRead,
+    ) -> Result<Option<(Option<String>, Open<ConversationSettings>)>, StoreError> {
+        let of_tail = |tail: &Tail| Some((tail.audience.name.clone(), tail.audience.settings.clone()));
+        if let Some(found) = self.read_tail((slot, epoch), (read.conversation, read.reader), of_tail).await? {
+            return Ok(Some(found));
+        }
+        Ok(self.conversation(slot, epoch, read).await?.map(|found| match found.view {
+            ConversationView::Group { name, .. } => (Some(name), found.settings),
+            ConversationView::Direct { .. } => (None, found.settings),
         }))
     }
 

@@ -1,11 +1,11 @@
 //! Reads the last message of conversations, and counts their unread messages that still exist (ADR 43).
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use tertulia_connect::sql;
 use tertulia_shard_map::{Epoch, Seq, Slot, UserId};
 use tertulia_wire::{
-    Open,
+    EventRecord, Open,
     client::ConversationSettings,
     cluster::{PreviewFields, PreviewRecord, Reader, UnreadSpan},
     decode_message,
@@ -20,6 +20,7 @@ use crate::store::{
     conversation::history::{first_seq, owner, view},
     conversation::record::{open, record_columns},
     conversation::responses::{page, response_columns, shown},
+    conversation::tails::Tail,
     counter,
     user::unread_counts::Counted,
 };
@@ -91,12 +92,14 @@ pub enum PreviewDetail {
 
 impl Store {
     /// For each span, in order, its `unread_visible` if that is known without a read of the log. It is known if it is
-    /// remembered, or if the span has only unread messages, because a deletion would be one more event.
+    /// remembered or in the conversation's tail, or if the span has only unread messages, because a deletion would be one more event.
     pub async fn known_counts(&self, user: UserId, spans: &[ServedSpan]) -> Result<Vec<Option<u64>>, StoreError> {
         let (mut counts, mut candidates, mut keys) = (Vec::with_capacity(spans.len()), Vec::new(), Vec::new());
         for (index, &(at, span)) in spans.iter().enumerate() {
             let as_of = self.unread_counts.as_of(at);
-            counts.push(as_of.and_then(|as_of| self.unread_counts.get(as_of, user, &span)));
+            let remembered = as_of.and_then(|as_of| self.unread_counts.get(as_of, user, &span));
+            let of_tail = || self.preview_from_tail(user, (at, span), PreviewDetail::Count);
+            counts.push(remembered.or_else(|| of_tail().map(|(_, preview)| preview.unread_visible)));
             let events = span.last_seq.and_then(|last| last.get().checked_sub(span.read_seq.get()));
             if let Some(as_of) = as_of.filter(|_| counts[index].is_none() && events == Some(span.unread)) {
                 candidates.push((index, as_of));
@@ -115,6 +118,55 @@ impl Store {
 
     /// A preview for each span whose slot this node owns, in any order. It is empty where the user is not a member.
     pub async fn previews(
+        &self,
+        user: UserId,
+        spans: &[ServedSpan],
+        detail: PreviewDetail,
+    ) -> Result<Vec<PreviewRecord>, StoreError> {
+        let (mut tails, mut previews, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for &span in spans {
+            match self.preview_from_tail(user, span, detail) {
+                Some((tail, preview)) => {
+                    tails.push(tail);
+                    previews.push(preview);
+                }
+                None => others.push(span),
+            }
+        }
+        if !self.confirm_tails(&tails).await? {
+            return self.stored_previews(user, spans, detail).await;
+        }
+        previews.extend(self.stored_previews(user, &others, detail).await?);
+        Ok(previews)
+    }
+
+    /// The preview, if the span and its last message are in the conversation's tail.
+    fn preview_from_tail(
+        &self,
+        user: UserId,
+        (at, span): ServedSpan,
+        detail: PreviewDetail,
+    ) -> Option<(Arc<Tail>, PreviewRecord)> {
+        let tail = self.tail(at, span.conversation, Reader::Member(user))?;
+        let (last, is_full) = (tail.last_up_to(span.last_seq?)?, detail == PreviewDetail::Full);
+        let (mut unread, mut mentioned_by) = (0, BTreeMap::new());
+        for event in tail.after(span.read_seq)?.filter(|it| it.seq <= last.seq && it.sender != user && !it.is_silent())
+        {
+            unread += 1;
+            if is_full && mentions(&event.body, user) {
+                *mentioned_by.entry(event.sender).or_default() += 1;
+            }
+        }
+        let counted = Counted { unread, mentioned_by: Some(mentioned_by), ..Counted::default() };
+        let settings = if is_full { tail.audience.settings.value() } else { ConversationSettings::default() };
+        let preview = preview(&span, &counted, settings, is_full.then(|| last.clone()));
+        if span.unread > 0 {
+            self.unread_counts.insert(tail.as_of(), user, span, preview.unread_visible);
+        }
+        Some((tail, preview))
+    }
+
+    async fn stored_previews(
         &self,
         user: UserId,
         spans: &[ServedSpan],
@@ -145,7 +197,9 @@ impl Store {
                     continue;
                 }
                 let counted = count(row, user, is_full, earlier)?;
-                let preview = preview(row, &span, &counted)?;
+                let message: Option<Uuid> = row.try_get(PREVIEW_COLUMNS)?;
+                let message = message.map(|_| shown(row, PREVIEW_COLUMNS)).transpose()?;
+                let preview = preview(&span, &counted, open::<ConversationSettings>(row, 8)?.value(), message);
                 if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
                     self.unread_counts.insert(as_of, user, span, preview.unread_visible);
                 }
@@ -191,10 +245,9 @@ fn count(row: &Row, user: UserId, is_full: bool, earlier: Option<Counted>) -> Re
     let continues = row.try_get::<_, Option<bool>>(4)? == Some(true);
     let Counted { unread, mentioned_by, .. } = earlier.filter(|_| continues).unwrap_or_default();
     let mut mentioned_by = mentioned_by.unwrap_or_default();
-    let mentions = |body: &[u8]| decode_message(body).is_ok_and(|it| it.mentions_all || it.mentions.contains(&user));
     let candidates: Option<Vec<&[u8]>> = row.try_get(7)?;
     for (sender, body) in candidates.into_iter().flatten().filter_map(<[u8]>::split_first_chunk) {
-        if body.is_empty() || mentions(body) {
+        if body.is_empty() || mentions(body, user) {
             *mentioned_by.entry(UserId::from_bytes(*sender)).or_default() += 1;
         }
     }
@@ -207,17 +260,24 @@ fn count(row: &Row, user: UserId, is_full: bool, earlier: Option<Counted>) -> Re
     })
 }
 
-fn preview(row: &Row, span: &UnreadSpan, counted: &Counted) -> Result<PreviewRecord, StoreError> {
+fn mentions(body: &[u8], user: UserId) -> bool {
+    decode_message(body).is_ok_and(|it| it.mentions_all || it.mentions.contains(&user))
+}
+
+fn preview(
+    span: &UnreadSpan,
+    counted: &Counted,
+    settings: ConversationSettings,
+    last_message: Option<EventRecord>,
+) -> PreviewRecord {
     // The part that is counted by `message_no` may hold the user's own messages.
     let unread_visible = counted.unread.min(span.last_seq.map_or(u64::MAX, |_| span.unread));
     let by_sender = || counted.mentioned_by.iter().flat_map(BTreeMap::iter).map(|(sender, count)| (*sender, *count));
     let unread_mentions: u64 = by_sender().map(|(_, count)| count).sum();
-    let settings = open::<ConversationSettings>(row, 8)?.value();
     let set = |text: String| (!text.is_empty()).then_some(text);
-    let message: Option<Uuid> = row.try_get(PREVIEW_COLUMNS)?;
-    Ok(PreviewRecord {
+    PreviewRecord {
         conversation: span.conversation,
-        last_message: message.map(|_| shown(row, PREVIEW_COLUMNS)).transpose()?,
+        last_message,
         r#type: set(settings.r#type),
         picture_url: set(settings.picture_url),
         key: settings.key,
@@ -233,5 +293,5 @@ fn preview(row: &Row, span: &UnreadSpan, counted: &Counted) -> Result<PreviewRec
             encryption_on: settings.encryption_on,
             mentioned_by: by_sender().take(MENTIONERS_MAX).collect(),
         }),
-    })
+    }
 }

@@ -139,6 +139,11 @@ impl LaneConnection {
         self.token == 0
     }
 
+    /// A number that changes whenever it connects.
+    pub const fn connection(&self) -> i64 {
+        self.token
+    }
+
     /// Whether it has no connection, as after a restart or a fail-over of the store.
     pub fn is_closed(&self) -> bool {
         !self.open.as_ref().is_some_and(|open| open.client.get().is_ok_and(|client| !client.is_closed()))

@@ -1,5 +1,7 @@
 //! A user's blocks, mirrored from direct conversations, and the visibility between users that follows from them.
 
+use std::collections::HashMap;
+
 use tertulia_shard_map::{DirectPair, Epoch, Slot, UserId};
 use tertulia_wire::{
     Open,
@@ -9,10 +11,9 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use crate::store::{
-    ServedUser, Store, StoreError, column,
+    Store, StoreError, column,
     connections::look_up::{Column, column_of},
     connections::meter::Query,
-    connections::of_users::{USER_COLUMNS, of_users},
     conversation::history::{owned, owner},
     conversation_column, user_column, user_from,
 };
@@ -29,11 +30,12 @@ const PAGE: &str = concat!(
     ", ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user \
              AND ($6::uuid IS NULL OR x.other_id > $6) ORDER BY x.other_id LIMIT $7)"
 );
-/// The first [`FIRST_MAX`] users whom each user has blocked. Every app asks for them when it connects.
-pub(in crate::store) const FIRST: &str = of_users!(
-    "ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user ORDER BY x.other_id LIMIT 501)"
-);
-const FIRST_MAX: u32 = 501;
+/// Uses the primary key's (slot, user_id).
+pub(in crate::store) const LISTS: &str = "SELECT want.ord, b.other_id, b.by_user, b.by_other \
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
+     CROSS JOIN LATERAL (SELECT * FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id LIMIT $3) b";
+/// The most blocks of a user, by either side, that are loaded as a list.
+const LIST_MAX: usize = 256;
 /// Whether each watcher may see a user's presence, with an ownership check in the same snapshot. Uses primary keys.
 pub(in crate::store) const SEEN: &str = "SELECT want.ord, found.* \
      FROM unnest($2::bigint[], $3::uuid[], $4::uuid[], $5::uuid[]) WITH ORDINALITY AS want (epoch, user_id, watcher_id, conversation_id, ord) \
@@ -97,6 +99,18 @@ impl Store {
         Ok(found.into_iter().map(Option::unwrap_or_default).collect())
     }
 
+    /// For each user, in order, all stored blocks by the other user's id. `None` if there are too many.
+    pub async fn load_block_lists(
+        &self,
+        users: &[(Slot, UserId)],
+    ) -> Result<Vec<Option<HashMap<UserId, StoredBlock>>>, StoreError> {
+        let read = |row: &Row| {
+            Ok((user_from(row.try_get(1)?), StoredBlock { by_user: row.try_get(2)?, by_other: row.try_get(3)? }))
+        };
+        let lists = self.load_lists(LISTS, users, LIST_MAX + 1, read).await?;
+        Ok(lists.into_iter().map(|list| (list.len() <= LIST_MAX).then(|| list.into_iter().collect())).collect())
+    }
+
     /// A page of the users whom `user` has blocked, ordered by id and starting after `after`.
     pub async fn blocks_page(
         &self,
@@ -106,15 +120,10 @@ impl Store {
         after: Option<UserId>,
         limit: u32,
     ) -> Result<BlocksPage, StoreError> {
-        let ids: Vec<Uuid> = if after.is_none() && limit < FIRST_MAX {
-            let rows = self.rows_of_users((Query::Blocks, FIRST), &[ServedUser { slot, epoch, user }], None).await?;
-            rows.first().ok_or(StoreError::Unreadable("blocks"))?.1.try_get(USER_COLUMNS)?
-        } else {
-            let (claim, user) = (self.claim(slot, epoch), user_column(user));
-            let (after, one_more) = (after.map(user_column), i64::from(limit) + 1);
-            let rows = self.ask(Query::Blocks, PAGE, &claim.and(&[&user, &after, &one_more])).await?;
-            owned(&rows)?.try_get(1)?
-        };
+        let (claim, user) = (self.claim(slot, epoch), user_column(user));
+        let (after, one_more) = (after.map(user_column), i64::from(limit) + 1);
+        let rows = self.ask(Query::Blocks, PAGE, &claim.and(&[&user, &after, &one_more])).await?;
+        let ids: Vec<Uuid> = owned(&rows)?.try_get(1)?;
         let mut users: Vec<UserId> = ids.into_iter().map(user_from).collect();
         let has_more = users.len() > limit as usize;
         users.truncate(limit as usize);
@@ -124,6 +133,9 @@ impl Store {
     /// For each pair, in order: whether the user has accepted an open direct conversation of the two, neither blocks the other,
     /// and the user shares presence at all. `None` if this node does not own the user's slot.
     pub async fn presence_is_shared(&self, pairs: &[ServedPair]) -> Result<Vec<Option<Sharing>>, StoreError> {
+        if pairs.is_empty() {
+            return Ok(Vec::new());
+        }
         let (node, incarnation) = self.writer_columns();
         let users = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.user));
         let watchers = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.watcher));

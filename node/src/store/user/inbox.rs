@@ -1,21 +1,18 @@
 //! Inbox rows: one per user and conversation, with the rev that delta sync follows.
-//!
-//! [`Store::sync_page`] and [`Store::inbox_page`] return the rows of the user's large groups separately from the page.
-//! Their newest event is out of date, and the caller derives the current one.
 
 use std::collections::HashMap;
 
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Slot, UserId};
 use tertulia_wire::{
     Open,
-    cluster::{GroupSize, InboxPosition, InboxRow, RowFields},
+    cluster::{GroupSize, InboxRow, RowFields},
 };
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, connections::keys::Value, connections::look_up::column_of, connections::meter::Query,
-    connections::planned::planned, conversation::record::open, conversation_column, counter, slot_column, user_column,
+    Store, StoreError, connections::look_up::column_of, connections::meter::Query, connections::planned::planned,
+    conversation::record::open, conversation_column, counter, slot_column, user_column,
 };
 
 macro_rules! row_columns {
@@ -35,13 +32,21 @@ pub(in crate::store) const ROWS: &str = concat!(
                          AND x.conversation_id = want.conversation_id LIMIT 1) i"
 );
 /// Uses the primary key's prefix (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
-pub(in crate::store) const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.rows \
+pub(in crate::store) const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
-     CROSS JOIN LATERAL (SELECT max(x.rev) AS rev, count(*) AS rows, \
+     CROSS JOIN LATERAL (SELECT max(x.rev) AS rev, \
                           array_agg(x.conversation_id) FILTER (WHERE x.large AND x.left_seq IS NULL) AS large, \
                           array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined, \
                           array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
                    FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m";
+/// The [`NEWEST_ROWS`] of each user, by the primary key's prefix (slot, user_id).
+pub(in crate::store) const NEWEST: &str = concat!(
+    "SELECT want.ord, ",
+    row_columns!(),
+    " FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
+     CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id ORDER BY x.last_at_ms DESC LIMIT $3) i"
+);
+pub const NEWEST_ROWS: usize = 64;
 /// Uses the primary key's prefix (slot, user_id). Counts unread messages as [`StoredInboxRow::summary`] does.
 const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, x.last_at_ms, \
             CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
@@ -54,40 +59,7 @@ pub(in crate::store) const PLANNED: &str = concat!(
          CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.conversation_id = want.id LIMIT 1) i) ON true"
 );
 
-/// A page of a mailbox, by the primary key's (slot, user_id). Four columns from the same snapshot precede each row:
-/// whether this node owns the slot, the mailbox's rev, the unread total without large groups, and whether the row is a
-/// large group's.
-macro_rules! page {
-    ($which:literal) => {
-        concat!(
-            "SELECT head.owner, head.rev, head.unread, i.of_large, ",
-            row_columns!(),
-            " FROM (SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                                   AND f.incarnation = $4) AS owner, m.rev, m.unread \
-                    FROM (SELECT max(x.rev) AS rev, \
-                                 sum(greatest(x.last_message_no - x.read_message_no, 0)) \
-                                     FILTER (WHERE x.left_seq IS NULL AND NOT x.large)::bigint AS unread \
-                          FROM inbox x WHERE x.slot = $1 AND x.user_id = $5) m) head \
-             LEFT JOIN LATERAL ( \
-                 (SELECT false AS of_large, x.* FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 \
-                  AND NOT (x.large AND x.left_seq IS NULL) AND ",
-            $which,
-            ") UNION ALL \
-                 (SELECT true, x.* FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.large AND x.left_seq IS NULL) \
-             ) i ON true"
-        )
-    };
-}
-pub(in crate::store) const SYNC: &str = page!("x.rev > $6 ORDER BY x.rev LIMIT $7");
-/// Uses the primary key.
-const REV: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
-    (SELECT max(x.rev) FROM inbox x WHERE x.slot = $1 AND x.user_id = $5)";
-pub(in crate::store) const INBOX_FROM_TOP: &str =
-    page!("true ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $6");
-pub(in crate::store) const INBOX_BELOW: &str =
-    page!("(x.last_at_ms, x.conversation_id) < ($6, $7) ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $8");
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InboxKey {
     pub slot: Slot,
     pub user: UserId,
@@ -129,6 +101,14 @@ pub struct PagePlan {
     pub large: Vec<ConversationId>,
     pub rev: Rev,
     pub unread: u64,
+    /// The rows that need not be read.
+    pub known: HashMap<ConversationId, StoredInboxRow>,
+}
+
+impl PagePlan {
+    pub fn conversations(&self) -> impl Iterator<Item = ConversationId> {
+        self.rows.iter().map(|(id, _)| id).chain(&self.large).copied()
+    }
 }
 
 /// The totals over a mailbox's rows that its owner caches.
@@ -137,7 +117,6 @@ pub struct MailboxHead {
     pub rev: Rev,
     /// The user's large groups, each with the first seq that the user may read.
     pub large: Vec<(ConversationId, Seq)>,
-    pub rows: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -146,7 +125,7 @@ pub struct InboxPage {
     pub rows: Vec<StoredInboxRow>,
     /// Whether more rows follow this page.
     pub has_more: bool,
-    /// The rows of all the user's large groups, in no particular order.
+    /// The rows of all the user's large groups, in no particular order. Their newest events are out of date.
     pub large: Vec<StoredInboxRow>,
     /// The newest rev of the mailbox.
     pub rev: Rev,
@@ -179,11 +158,15 @@ impl Store {
             Ok(MailboxHead {
                 rev: rev(row.try_get(1)?),
                 large: large.into_iter().flatten().map(conversation).zip(firsts).collect(),
-                rows: counter(row.try_get(5)?),
             })
         };
         let found = self.look_up(MAILBOXES, users, |(slot, _)| *slot, columns, read).await?;
         Ok(found.into_iter().map(Option::unwrap_or_default).collect())
+    }
+
+    /// For each user, in order, up to [`NEWEST_ROWS`] rows, the newest first.
+    pub async fn load_newest_rows(&self, users: &[(Slot, UserId)]) -> Result<Vec<Vec<StoredInboxRow>>, StoreError> {
+        self.load_lists(NEWEST, users, NEWEST_ROWS, |row| inbox_row(row, 1)).await
     }
 
     /// All rows of a mailbox except the user's large groups.
@@ -210,6 +193,9 @@ impl Store {
         user: UserId,
         conversations: &[ConversationId],
     ) -> Result<HashMap<ConversationId, StoredInboxRow>, StoreError> {
+        if conversations.is_empty() {
+            return Ok(HashMap::new());
+        }
         let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
         let (claim, of) = (self.claim(slot, epoch), user_column(user));
         let found = self.ask_for(Some(user), Query::Sync, PLANNED, &claim.and(&[&of, &ids])).await?;
@@ -225,7 +211,7 @@ impl Store {
         Ok(stored)
     }
 
-    /// Reads the rows of a plan. `None` if one has changed since, so that the plan's total and rev may not fit it.
+    /// Reads the rows that a plan lacks. `None` if one has changed since, so that the plan's total and rev may not fit it.
     pub async fn planned_page(
         &self,
         slot: Slot,
@@ -233,82 +219,14 @@ impl Store {
         user: UserId,
         plan: PagePlan,
     ) -> Result<Option<InboxPage>, StoreError> {
-        let ids: Vec<ConversationId> = plan.rows.iter().map(|(id, _)| id).chain(&plan.large).copied().collect();
-        let mut stored = self.inbox_rows(slot, epoch, user, &ids).await?;
+        let unknown = Vec::from_iter(plan.conversations().filter(|id| !plan.known.contains_key(id)));
+        let mut stored = plan.known;
+        stored.extend(self.inbox_rows(slot, epoch, user, &unknown).await?);
         let rows: Option<_> = plan.rows.iter().map(|(id, rev)| stored.remove(id).filter(|it| it.rev == *rev)).collect();
         let large: Option<_> = plan.large.iter().map(|id| stored.remove(id).filter(|it| it.rev <= plan.rev)).collect();
         let PagePlan { has_more, rev, unread, .. } = plan;
         Ok(rows.zip(large).map(|(rows, large)| InboxPage { rows, has_more, large, rev, unread }))
     }
-
-    /// The rows of a mailbox that changed after `after`, least recently changed first.
-    pub async fn sync_page(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        user: UserId,
-        after: Rev,
-        limit: u32,
-    ) -> Result<InboxPage, StoreError> {
-        let is_whole = after == Rev::ZERO;
-        let (after, fetch) = (Value::counter(Some(after.get())), Value::counter(Some(u64::from(limit) + 1)));
-        let key = self.key((slot, epoch), &[user.into(), after, fetch]);
-        if is_whole {
-            let of_primary = async {
-                let (claim, of) = (self.claim(slot, epoch), user_column(user));
-                let found = self.ask_for(Some(user), Query::Sync, REV, &claim.and(&[&of])).await?;
-                let head = found.first().ok_or(StoreError::Unreadable("inbox"))?;
-                if head.try_get(0)? { Ok(rev(head.try_get(1)?)) } else { Err(StoreError::NotOwner) }
-            };
-            let same = |rows: &[Row], rev: &Rev| inbox_page(rows, limit).ok().filter(|found| found.rev == *rev);
-            if let Some(found) = self.by_standby((Query::Sync, SYNC), &key, of_primary, same).await? {
-                return Ok(found);
-            }
-        }
-        // Only a small mailbox is read here, as a rule: a large one has a plan.
-        inbox_page(&self.ask_one((Query::Sync, SYNC), key).await?, limit)
-    }
-
-    /// The rows of a mailbox below `before`, in order of the newest event, the newest first.
-    pub async fn inbox_page(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        user: UserId,
-        before: Option<InboxPosition>,
-        limit: u32,
-    ) -> Result<InboxPage, StoreError> {
-        let (claim, of, fetch) = (self.claim(slot, epoch), user_column(user), i64::from(limit) + 1);
-        let found = match before {
-            None => self.ask_for(Some(user), Query::Inbox, INBOX_FROM_TOP, &claim.and(&[&of, &fetch])).await?,
-            Some(InboxPosition { last_at_ms, conversation }) => {
-                let conversation = conversation_column(conversation);
-                let params = claim.and(&[&of, &last_at_ms, &conversation, &fetch]);
-                self.ask_for(Some(user), Query::Inbox, INBOX_BELOW, &params).await?
-            }
-        };
-        inbox_page(&found, limit)
-    }
-}
-
-fn inbox_page(found: &[Row], limit: u32) -> Result<InboxPage, StoreError> {
-    let head = found.first().ok_or(StoreError::Unreadable("inbox"))?;
-    if !head.try_get::<_, bool>(0)? {
-        return Err(StoreError::NotOwner);
-    }
-    let unread = counter(head.try_get::<_, Option<i64>>(2)?.unwrap_or(0));
-    let newest = rev(head.try_get(1)?);
-    let (mut rows, mut large) = (Vec::with_capacity(found.len()), Vec::new());
-    for row in found {
-        match row.try_get::<_, Option<bool>>(3)? {
-            Some(false) => rows.push(inbox_row(row, 4)?),
-            Some(true) => large.push(inbox_row(row, 4)?),
-            None => {}
-        }
-    }
-    let has_more = rows.len() > limit as usize;
-    rows.truncate(limit as usize);
-    Ok(InboxPage { rows, has_more, large, rev: newest, unread })
 }
 
 fn rev(column: Option<i64>) -> Rev {

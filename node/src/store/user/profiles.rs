@@ -10,7 +10,6 @@ use crate::store::{
     connections::look_up::column_of,
     connections::meter::Query,
     connections::of_users::{ServedUser, USER_COLUMNS, of_users},
-    conversation::history::{owned, owner},
     conversation::record::open,
     user_column,
 };
@@ -25,7 +24,6 @@ pub(in crate::store) use profile_columns;
 /// Uses the primary key.
 pub(in crate::store) const PROFILES: &str =
     of_users!(profile_columns!(), " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = $5");
-const OWNS: &str = concat!("SELECT ", owner!());
 /// Uses the primary key.
 const LOAD: &str = concat!(
     "SELECT want.ord, p.own_name, ",
@@ -64,11 +62,6 @@ impl Store {
             }
         }
         Ok(found)
-    }
-
-    /// [`NotOwner`](StoreError::NotOwner) where the slot is another's, or at another epoch.
-    pub async fn check_owner(&self, slot: Slot, epoch: Epoch) -> Result<(), StoreError> {
-        owned(&self.ask_one((Query::Profiles, OWNS), self.key((slot, epoch), &[])).await?).map(drop)
     }
 
     /// For each user, in order, the profile.

@@ -36,19 +36,19 @@ async fn cost(stage: &Stage, periodic: &BTreeSet<i64>, app: &mut App, [before, a
     cheapest(attempts)
 }
 
-/// A foreground and a first start with 200 conversations. Further nodes may each add a statement for profiles, and two for presence if
-/// some conversations are unanswered, as most of these are.
+/// A foreground and a first start with 200 conversations. Most peers have never connected, and have not answered. So each node
+/// reads profiles and presence rights from the store, besides its confirmations for those that it has in memory.
 async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSet<i64> {
     let mut app = App::typescript(&stage.cluster, &account.login);
     app.act("first-start");
     let periodic = stage.periodic_statements().await;
     let (work, answer) = cost(stage, &periodic, &mut app, ["background", "first-start"]).await;
     println!("a first start on {nodes} nodes: {} statements, {} bytes", work.statements, answer["bytes"]);
-    assert!(work.statements <= 20 + 8 * (nodes - 1), "{work:#?}");
+    assert!(work.statements <= 22 + 10 * (nodes - 1), "{work:#?}");
     assert_eq!((&answer["rows"], &answer["badge"]), (&200.into(), &20.into()));
     let (work, _) = cost(stage, &periodic, &mut app, ["background", "foreground"]).await;
     println!("a foreground on {nodes} nodes: {} statements", work.statements);
-    assert!(work.statements <= 4 + 3 * nodes && work.wal_records == 0, "{work:#?}");
+    assert!(work.statements <= 3 + 4 * nodes && work.wal_records == 0, "{work:#?}");
     periodic
 }
 

@@ -6,6 +6,7 @@ pub mod failover;
 pub mod fencing;
 pub mod losses;
 pub mod lost_nodes;
+pub mod memory;
 pub mod recovery;
 pub mod redis;
 pub mod restart;

@@ -1,36 +1,47 @@
-//! The statements of each action of a day, when it is alone and its conversation is cached.
+//! What each action of a day takes, when it is alone and its conversation is cached.
 
 use std::{collections::BTreeSet, time::Duration};
 
-use tertulia_test_support::{Cluster, FakeFcm};
+use serde_json::Value;
+use tertulia_test_support::{Cluster, FakeFcm, Member};
 use tokio::time::sleep;
 
 use super::{
     ATTEMPTS,
-    stage::{App, Stage, Work},
+    stage::{App, Stage},
 };
 
-/// Fails if even the cheapest attempt takes more statements.
-async fn assert_statements(
+/// The frames are those of the app, both ways. The calls are those of routers and workers.
+const COUNTED: [&str; 4] = ["frames", "calls", "statements", "commits"];
+
+async fn calls(cluster: &Cluster) -> i64 {
+    let name = "tertulia_rpc_calls_total";
+    (cluster.metric(Member::Router(1), name).await + cluster.metric(Member::Worker(1), name).await) as i64
+}
+
+/// Fails if every attempt takes more of one of the [`COUNTED`]. `act` returns the app's answers.
+async fn assert_at_most(
     stage: &Stage,
     periodic: &BTreeSet<i64>,
-    (name, most): (&str, i64),
-    mut act: impl AsyncFnMut(usize),
+    (name, most): (&str, [i64; 4]),
+    mut act: impl AsyncFnMut(usize) -> Vec<Value>,
 ) {
-    let mut attempts: Vec<Work> = Vec::new();
+    let mut fewest = [i64::MAX; 4];
     for attempt in 0..=ATTEMPTS {
         stage.wait_for_background_work().await;
+        let calls_before = calls(&stage.cluster).await;
         stage.reset().await;
-        act(attempt).await;
-        attempts.push(stage.work(periodic).await);
+        let frames = act(attempt).await.iter().map(|answer| answer["frames"].as_i64().unwrap()).sum();
+        let work = stage.work(periodic).await;
+        let counts = [frames, calls(&stage.cluster).await - calls_before, work.statements, work.commits];
+        fewest = std::array::from_fn(|index| fewest[index].min(counts[index]));
     }
-    let work = attempts.into_iter().min_by_key(|it| it.statements).unwrap();
-    println!("{name}: {work:#?}");
-    assert!(work.statements <= most, "{name}");
+    println!("{name}: {COUNTED:?} are {fewest:?}");
+    assert!(fewest.iter().zip(most).all(|(count, most)| *count <= most), "{name}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_action_of_a_day_takes_few_statements() {
+async fn each_action_of_a_day_takes_few_frames_calls_statements_and_commits() {
     let fcm = FakeFcm::start().await;
     let builder = Cluster::builder().with_default_privacy().nodes(1).workers(1).notifying_by(&fcm);
     let stage = Stage::start(builder.set("push.push_after_ms", 1000)).await;
@@ -43,26 +54,25 @@ async fn each_action_of_a_day_takes_few_statements() {
     app.act_with("open", bea.user());
     let periodic = stage.periodic_statements().await;
 
-    assert_statements(&stage, &periodic, ("a delivered message", 2), async |attempt| {
+    assert_at_most(&stage, &periodic, ("a delivered message", [4, 4, 2, 2]), async |attempt| {
         bea.send(ana.user(), &attempt.to_string(), "news").await;
-        app.act("wait");
+        vec![app.act("wait")]
     })
     .await;
-    assert_statements(&stage, &periodic, ("an opening", 5), async |_| {
-        app.act("background");
-        app.act("foreground");
+    assert_at_most(&stage, &periodic, ("an opening", [4, 11, 4, 0]), async |_| {
+        vec![app.act("background"), app.act("foreground")]
     })
     .await;
-    assert_statements(&stage, &periodic, ("a message and a reaction to it", 4), async |_| {
-        app.act_with("send", bea.user());
-        app.act("react");
+    assert_at_most(&stage, &periodic, ("a message and a reaction to it", [6, 7, 4, 3]), async |_| {
+        vec![app.act_with("send", bea.user()), app.act("react")]
     })
     .await;
     drop(app);
-    assert_statements(&stage, &periodic, ("a notified message", 12), async |attempt| {
+    assert_at_most(&stage, &periodic, ("a notified message", [0, 7, 8, 3]), async |attempt| {
         ana.send(phone, &attempt.to_string(), "hello").await;
         fcm.wait_for(attempt + 1, Duration::from_secs(20)).await;
         sleep(Duration::from_millis(500)).await;
+        Vec::new()
     })
     .await;
 }

@@ -45,7 +45,8 @@ async fn a_repeated_preview_reads_only_the_unread_messages_that_are_new() {
     let (mut ana, mut bea) = (stage.cluster.connect(1, "ana").await, stage.cluster.connect(1, "bea").await);
     let periodic = stage.periodic_statements().await;
     let (mut sent, mut buffers) = (0, Vec::new());
-    for more in [1, 300, 1] {
+    // A connection's first preview also reads Postgres's catalog, so the cheapest of the last three counts.
+    for more in [1, 300, 1, 1, 1] {
         for _ in 0..more {
             sent += 1;
             ana.send(bea.user(), &sent.to_string(), &"a long text ".repeat(100)).await;
@@ -65,7 +66,7 @@ async fn a_repeated_preview_reads_only_the_unread_messages_that_are_new() {
         assert_eq!(json!(page.conversations[0].preview)["unread_visible"], Value::from(sent));
         buffers.push(stage.work(&periodic).await.buffers);
     }
-    assert!(buffers[2] + 30 < buffers[1], "{buffers:?}");
+    assert!(buffers[2..].iter().any(|again| again + 30 < buffers[1]), "{buffers:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -38,6 +38,8 @@ pub struct Work {
     pub statements: i64,
     /// Those that functions have run.
     pub inner_statements: i64,
+    /// Those that have passed the fence to write.
+    pub commits: i64,
     pub buffers: i64,
     pub wal_records: i64,
     /// How often each statement ran, for the message of a failure.
@@ -119,6 +121,11 @@ impl Stage {
         Work {
             statements: sum(1, true),
             inner_statements: sum(1, false),
+            commits: own
+                .clone()
+                .filter(|row| row.get::<_, &str>(3).contains("FROM lane l"))
+                .map(|row| row.get::<_, i64>(1))
+                .sum(),
             buffers: sum(2, true),
             wal_records: sum(4, true),
             _each: own.clone().map(|row| (row.get(1), row.get(2), row.get(3))).collect(),
