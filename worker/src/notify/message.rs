@@ -8,7 +8,7 @@ use tertulia_cluster_client::Key;
 use tertulia_runtime::{clock::unix_ms, config::Domain};
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
-    EventRecord, PushJob, Trace,
+    EventRecord, MessageBody, PushJob, Trace,
     client::{Event, TimerStart},
     cluster::{
         ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, Notification, NotificationDevice,
@@ -64,6 +64,8 @@ impl Notifier {
         let (name, avatar) = of_sender.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
         let mut pictures = heading.subject.get().map(|it| it.picture_url.clone()).into_iter().chain(avatar);
         let image = pictures.find(|url| previews && is_shown(url, &self.picture_hosts));
+        // The notification would outlast a disappearing message, so it says nothing of the content.
+        let body = if message.timer().is_some() { MessageBody::default() } else { body };
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
         for (device, options) in devices.into_iter().zip(options) {

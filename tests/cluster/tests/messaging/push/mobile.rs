@@ -188,7 +188,9 @@ async fn each_device_gets_its_texts_its_badge_and_its_event(scene: &Scene) {
     caro.set(json!({ "disappear_after_s": 600 })).await;
     caro.gets("fugaz").await;
     let push = scene.push(&phone, 4).await;
-    assert_eq!(json!([push["aps"]["alert"]["body"], push["body"]["event"]]), json!(["ana: fugaz", null]));
+    assert_eq!(json!([push["aps"]["alert"]["body"], push["body"]["event"]]), json!(["ana: Mensaje nuevo", null]));
+    let old = scene.stage.wait_for(&["released-app"], 4).await;
+    assert!(!format!("{push} {}", old[3].message).contains("fugaz"));
 }
 
 async fn reads_and_deletions_withdraw_within_the_budget(scene: &Scene) {
