@@ -14,11 +14,13 @@ pub(super) fn checked(
         let tag = language_tag(&language).ok_or("`language`: expected a language tag, such as `es` or `pt-BR`")?;
         options.language = Some(tag);
     }
-    // A device without `provider` and `app` is accepted unchecked, as released apps expect.
-    let Some(provider) = options.provider.or(options.app.as_ref().map(|_| PushProvider::Fcm)) else {
-        return Ok(options);
-    };
-    config.check_device(provider, options.app.as_deref())?;
+    let app = options.app.as_deref();
+    let is_subscription = platform == Platform::Web && token.trim_start().starts_with('{');
+    let provider = options.provider.unwrap_or(if is_subscription { PushProvider::WebPush } else { PushProvider::Fcm });
+    // A cluster without any push service may get one later, so it takes the devices that name none.
+    if options.provider.is_some() || config.providers(app).is_none_or(|all| !all.is_empty()) {
+        config.check_device(provider, app)?;
+    }
     mismatch(provider, platform, token).map_or(Ok(options), |why| Err(why.to_owned()))
 }
 

@@ -143,6 +143,7 @@ async fn a_registration_that_cannot_work_is_refused(scene: &Scene) {
         (iphone("t", json!({ "app": "courier" })), "[push.apps.NAME]"),
         (iphone(&FakeExpo::token(1), json!({ "provider": "fcm" })), "use the provider expo"),
         (iphone(&FakeApns::token(1), json!({ "provider": "fcm" })), "use the provider apns"),
+        (iphone(&FakeApns::token(1), json!({})), "use the provider apns"),
         (iphone("../1", json!({ "provider": "apns" })), "hexadecimal"),
         (iphone("t", json!({ "language": "Spanish" })), "language tag"),
     ] {
