@@ -164,9 +164,9 @@ fn admit(book: &Book, headers: &HeaderMap) -> Result<(), Failure> {
 
 fn is_valid(message: &Value) -> bool {
     let fits = |(name, value): (&String, &Value)| match name.as_str() {
-        "to" | "title" | "body" | "sound" | "channelId" | "collapseId" | "tag" => value.is_string(),
+        "to" | "title" | "body" | "sound" | "channelId" | "collapseId" | "threadId" | "tag" => value.is_string(),
         "ttl" | "badge" => value.is_u64(),
-        "mutableContent" | "_contentAvailable" => value.is_boolean(),
+        "mutableContent" | "contentAvailable" => value.is_boolean(),
         "priority" => matches!(value.as_str(), Some("default" | "normal" | "high")),
         "richContent" => value["image"].is_string(),
         "data" => value.is_object(),

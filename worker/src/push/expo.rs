@@ -76,7 +76,7 @@ fn message(target: &Target, push: Push<'_>, scheme: &str) -> Value {
     let Push::Show(it) = push else {
         // Not stored for iOS: see `apns::headers`.
         let ttl = if is_ios { 0 } else { push.ttl_s() };
-        return json!({"to": target.token, "data": data, "priority": "normal", "ttl": ttl, "_contentAvailable": true});
+        return json!({"to": target.token, "data": data, "priority": "normal", "ttl": ttl, "contentAvailable": true});
     };
     let mut message = json!({
         "to": target.token,
@@ -92,6 +92,7 @@ fn message(target: &Target, push: Push<'_>, scheme: &str) -> Value {
     if is_ios {
         message["mutableContent"] = json!(true);
         message["collapseId"] = json!(it.event);
+        message["threadId"] = json!(it.conversation);
     } else {
         message["channelId"] = json!(CHANNEL);
         message["tag"] = json!(it.conversation);

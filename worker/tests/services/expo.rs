@@ -17,9 +17,9 @@ async fn expo_messages_have_platform_specific_fields_and_a_send_returns_a_ticket
     let expected = [
         json!({
             "to": token, "title": "Ana", "body": "¿Vienes?", "data": shown_data(), "priority": "high", "ttl": 86400,
-            "sound": "default", "badge": 3, "mutableContent": true, "collapseId": EVENT,
+            "sound": "default", "badge": 3, "mutableContent": true, "collapseId": EVENT, "threadId": CONVERSATION,
         }),
-        json!({"to": token, "data": withdrawn_data(), "priority": "normal", "ttl": 86400, "_contentAvailable": true}),
+        json!({"to": token, "data": withdrawn_data(), "priority": "normal", "ttl": 86400, "contentAvailable": true}),
         json!({
             "to": token, "title": "Ana", "body": "¿Vienes?", "data": without_event, "priority": "high", "ttl": 30,
             "sound": "default", "badge": 3, "channelId": "messages", "tag": CONVERSATION,

@@ -30,6 +30,7 @@ struct Request {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Message {
+    #[serde(alias = "fid")]
     pub token: String,
     pub notification: Option<Notification>,
     #[serde(default)]

@@ -32,7 +32,8 @@ pub(super) fn request(target: &Target, push: Push<'_>, app: &App, now: SystemTim
 }
 
 fn message(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> Value {
-    let mut message = json!({"token": target.token, "data": data(target, push, &app.scheme)});
+    let address = if is_installation_id(&target.token) { "fid" } else { "token" };
+    let mut message = json!({address: target.token, "data": data(target, push, &app.scheme)});
     let ttl_s = push.ttl_s();
     match target.platform {
         // Android lowers the priority of an app whose urgent pushes show nothing. There is no `collapse_key`, because
@@ -55,6 +56,13 @@ fn message(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> Value
         Push::Withdraw(_) | Push::Badge(_) => {}
     }
     message
+}
+
+/// A Firebase installation id is 22 characters of base64url, whose first four bits are 0111. A registration token is far longer.
+fn is_installation_id(token: &str) -> bool {
+    token.len() == 22
+        && token.starts_with(['c', 'd', 'e', 'f'])
+        && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }
 
 /// Adds what an app needs to draw the notification itself.
@@ -112,7 +120,22 @@ mod tests {
     }
 
     fn drawn_by(android: AndroidMessages, platform: Platform, image: Option<&str>) -> Value {
-        let target = Target { device: "d".to_owned(), platform, token: "token-1".to_owned(), route: Route::default() };
+        to_token("token-1", android, platform, image)
+    }
+
+    #[test]
+    fn an_installation_id_is_sent_as_fid() {
+        let id = "cAbC-dEf_0123456789xyz";
+        let address = |token: &str| {
+            let sent = to_token(token, AndroidMessages::Notification, Platform::Android, None);
+            json!([sent["message"]["fid"], sent["message"]["token"]])
+        };
+        let token = format!("{id}:APA91b");
+        assert_eq!([address(id), address(&token)], [json!([id, null]), json!([null, token])]);
+    }
+
+    fn to_token(token: &str, android: AndroidMessages, platform: Platform, image: Option<&str>) -> Value {
+        let target = Target { device: "d".to_owned(), platform, token: token.to_owned(), route: Route::default() };
         let notification = Notification {
             conversation: CONVERSATION.parse().unwrap(),
             event: EVENT.parse().unwrap(),

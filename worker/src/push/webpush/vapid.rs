@@ -5,12 +5,17 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use parking_lot::Mutex;
 use reqwest::Url;
 use rustls_pki_types::{PrivatePkcs8KeyDer, pem::PemObject};
 use serde::Serialize;
+use tertulia_shard_map::Generations;
 
 /// The lifetime of a VAPID token. A service may reject one that lasts more than a day.
 const LIFE: Duration = Duration::from_secs(12 * 3600);
+/// How long a token is used. Apple asks for at most one new token an hour.
+const USED_FOR: Duration = Duration::from_hours(6);
+const ORIGINS_MAX: usize = 256;
 
 #[derive(Serialize)]
 struct Claims<'a> {
@@ -25,6 +30,8 @@ pub(super) struct Vapid {
     /// In base64url, as browsers need it for `applicationServerKey`.
     public_key: String,
     contact: String,
+    /// For each origin, the newest `Authorization` and when it was signed.
+    signed: Mutex<Generations<String, (String, SystemTime)>>,
 }
 
 impl Vapid {
@@ -34,7 +41,8 @@ impl Vapid {
         let der = der.secret_pkcs8_der();
         let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, der).ok()?;
         let public_key = BASE64_URL_SAFE_NO_PAD.encode(pair.public_key());
-        Some(Self { key: EncodingKey::from_ec_der(der), public_key, contact })
+        let signed = Mutex::new(Generations::new(ORIGINS_MAX));
+        Some(Self { key: EncodingKey::from_ec_der(der), public_key, contact, signed })
     }
 
     pub fn public_key(&self) -> &str {
@@ -43,12 +51,39 @@ impl Vapid {
 
     /// The `Authorization` for a request to this endpoint.
     pub fn authorization(&self, endpoint: &Url, now: SystemTime) -> Result<String, jsonwebtoken::errors::Error> {
+        let (origin, mut signed) = (endpoint.origin().ascii_serialization(), self.signed.lock());
+        if let Some((authorization, at)) = signed.get_mut(&origin)
+            && now.duration_since(*at).is_ok_and(|age| age < USED_FOR)
+        {
+            return Ok(authorization.clone());
+        }
         let claims = Claims {
-            aud: endpoint.origin().ascii_serialization(),
+            aud: origin.clone(),
             exp: (now.duration_since(UNIX_EPOCH).unwrap_or_default() + LIFE).as_secs(),
             sub: &self.contact,
         };
         let token = jsonwebtoken::encode(&Header::new(Algorithm::ES256), &claims, &self.key)?;
-        Ok(format!("vapid t={token}, k={}", self.public_key))
+        let authorization = format!("vapid t={token}, k={}", self.public_key);
+        signed.insert(origin, (authorization.clone(), now));
+        Ok(authorization)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::prelude::BASE64_STANDARD;
+
+    use super::*;
+
+    #[test]
+    fn a_token_is_used_for_hours_and_only_for_its_origin() {
+        let der = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap().to_pkcs8v1().unwrap();
+        let pem = format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", BASE64_STANDARD.encode(der));
+        let vapid = Vapid::new(&pem, "mailto:ops@example.org".to_owned()).unwrap();
+        let at = |url: &str, hours| vapid.authorization(&url.parse().unwrap(), UNIX_EPOCH + Duration::from_hours(hours));
+        let first = at("https://a.test/1", 0).unwrap();
+        assert_eq!(at("https://a.test/2", 5).unwrap(), first);
+        assert_ne!(at("https://b.test/1", 0).unwrap(), first);
+        assert_ne!(at("https://a.test/1", 7).unwrap(), first);
     }
 }
