@@ -11,6 +11,7 @@
 
 mod admin;
 mod ask;
+mod badge;
 mod device_owners;
 mod jobs;
 pub mod metrics;

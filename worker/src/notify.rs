@@ -4,7 +4,6 @@
 //! between sending and recording, the device is notified twice, and deduplicates by event id.
 
 mod attempts;
-mod badge;
 mod device;
 mod languages;
 mod message;

@@ -35,16 +35,14 @@ pub(super) fn add_changed(page: &mut Vec<StoredInboxRow>, large: &[StoredInboxRo
     has_more
 }
 
-/// The unread messages of these rows, with those of large groups up to date.
-pub(super) async fn unread_total(shared: &Shared, rows: &[UnreadRow]) -> Result<u64, Refusal> {
-    let mut large = Vec::from_iter(rows.iter().filter(|row| row.is_of_large_group()));
-    large.sort_unstable_by_key(|row| Reverse((row.read_message_no, row.span.conversation)));
-    let heads = heads(shared, large.iter().take(CURRENT_MAX).map(|row| row.span.conversation).collect()).await?;
-    let unread = |row: &UnreadRow| {
-        let newest = heads.get(&row.span.conversation).map_or(0, |head| head.last_message_no.get());
-        row.span.unread.max(newest.saturating_sub(row.read_message_no.get()))
-    };
-    Ok(rows.iter().map(unread).sum())
+/// The rows without those of hidden conversations. A large group is hidden only if its owner has no later event, so it stays while
+/// that does not answer.
+pub(super) async fn without_hidden(shared: &Shared, mut rows: Vec<UnreadRow>) -> Vec<UnreadRow> {
+    let large = rows.iter().filter(|row| row.is_of_large_group() && row.hidden_seq.is_some()).take(CURRENT_MAX);
+    let heads = heads(shared, large.map(|row| row.span.conversation).collect()).await.unwrap_or_default();
+    let last_seq = |row: &UnreadRow| row.span.last_seq.or_else(|| Some(heads.get(&row.span.conversation)?.last_seq));
+    rows.retain(|row| last_seq(row).is_none_or(|last| row.hidden_seq < Some(last)));
+    rows
 }
 
 fn position(row: &InboxRow) -> InboxPosition {

@@ -14,7 +14,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{NodeService, Shared, directory, mailboxes};
+use super::{NodeService, Shared, directory, large_groups::without_hidden, mailboxes};
 use crate::{
     cluster::slots::Serving,
     store::{PreviewDetail, ServedSpan, ServedUser, UnreadRow, page_bytes},
@@ -81,8 +81,7 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
     match call {
         ListCall::Unread { user } => {
-            let rows = mailboxes::unread_rows(shared, (slot, serving), user).await?;
-            let (spans, further) = UnreadRow::badge_spans(rows, clock::unix_ms());
+            let (spans, further) = badge_spans(shared, (slot, serving), user).await?;
             Ok(ListReply::Unread { spans, further })
         }
         ListCall::Rows { conversations, .. } if conversations.len() > LIST_ITEMS_MAX => Err(too_many()),
@@ -122,6 +121,16 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
             labels.map(ListReply::Labels).map_err(|error| shared.refusal(&error))
         }
     }
+}
+
+/// The spans that count for the user's badge, and the unread messages of further ones.
+pub(super) async fn badge_spans(
+    shared: &Shared,
+    at: (Slot, Serving),
+    user: UserId,
+) -> Result<(Vec<UnreadSpan>, u64), Refusal> {
+    let rows = without_hidden(shared, mailboxes::unread_rows(shared, at, user).await?).await;
+    Ok(UnreadRow::badge_spans(rows, clock::unix_ms()))
 }
 
 /// Those of the spans that this node serves.

@@ -13,7 +13,7 @@ use tertulia_wire::{
     limits::{APP_VERSION_BYTES, DEVICE_TOKEN_BYTES},
 };
 
-use super::{Shared, large_groups::unread_total, mailboxes::unread_rows};
+use super::{Shared, mailboxes::unread_rows};
 use crate::{
     cluster::slots::Serving,
     errors,
@@ -88,7 +88,7 @@ pub(super) fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
     }
 }
 
-/// Whether the notification is still needed and, if so, the user's devices and total unread count.
+/// Whether the notification is still needed and, if so, the user's devices.
 pub(super) async fn notification(
     shared: Arc<Shared>,
     slot: Slot,
@@ -129,7 +129,7 @@ pub(super) async fn notification(
     if devices.iter().any(|it| it.takes_withdrawals()) {
         shared.notify.shown((serving.epoch, serving.store), Item { slot, user, conversation, seq });
     }
-    let badge = unread_total(&shared, &unread).await?;
+    let badge = unread.iter().map(|row| row.span.unread).sum();
     Ok(Notification::Wanted { devices, badge, hides_previews: facts.hides_previews })
 }
 

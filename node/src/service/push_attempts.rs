@@ -12,14 +12,16 @@ use tertulia_wire::{
     Open, Trace,
     cluster::{
         CallReply, ConversationHeading, ConversationRead, ConversationSubject, GroupSize, InboxRead, InboxRow,
-        ListCall, NotifyCall, NotifyReply, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader,
-        Refusal,
+        ListCall, ListReply, NotifyCall, NotifyReply, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject,
+        Reader, Refusal, UnreadSpan,
     },
 };
 use tokio::time::timeout;
 
 use super::{
     NodeService, Shared,
+    calls::pass,
+    lists::badge_spans,
     mailboxes::{flush, inbox},
     notifications::record,
 };
@@ -49,7 +51,7 @@ struct UserCall {
 impl NodeService {
     pub(super) fn notify_call(&self, trace: Option<Trace>, call: NotifyCall, reply: Responder) {
         let (user, place) = match call {
-            NotifyCall::Unread { user } => return self.list_call(trace, ListCall::Unread { user }, reply),
+            NotifyCall::Unread { user } => return self.unread_for_icon(trace, user, reply),
             NotifyCall::Counts { user, spans } => {
                 return self.list_call(trace, ListCall::Counts { user, spans }, reply);
             }
@@ -69,6 +71,18 @@ impl NodeService {
             }),
             Err(refusal) => reply.refuse(refusal),
         }
+    }
+
+    /// A worker asks this before it sends a number, which must be corrected when one of these conversations counts less.
+    fn unread_for_icon(&self, trace: Option<Trace>, user: UserId, reply: Responder) {
+        pass(self.of_user(user), reply, |slot, serving, reply| {
+            self.read(serving, trace, reply, |shared| async move {
+                let (spans, further) = badge_spans(&shared, (slot, serving), user).await?;
+                let read = |span: &UnreadSpan| Item { slot, user, conversation: span.conversation, seq: span.read_seq };
+                shared.notify.counted(spans.iter().map(read).collect());
+                Ok(CallReply::List(Box::new(ListReply::Unread { spans, further })))
+            });
+        });
     }
 }
 

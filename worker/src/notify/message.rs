@@ -12,7 +12,7 @@ use tertulia_wire::{
     client::{Event, TimerStart},
     cluster::{
         ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, Notification, NotificationDevice,
-        NotificationRead, Platform, Reader, call,
+        NotificationRead, Reader, call,
     },
     decode_message,
 };
@@ -20,12 +20,12 @@ use tertulia_wire::{
 use super::{
     EarlyExit, Notifier, Sending,
     attempts::DeviceResult,
-    badge::Badge,
     finished,
     texts::{Content, Wording},
 };
 use crate::{
     ask::profile,
+    badge::Badge,
     metrics::PUSH_LATENCY_SECONDS,
     push::{self, Push},
 };
@@ -38,20 +38,17 @@ impl Notifier {
         let PushJob { user, conversation, seq, event, trace } = job;
         let (sender, created_at_ms, revived) = (message.sender, message.created_at_ms, sending.taken.is_revived);
         let read = NotificationRead { user, conversation, seq, sender, mentioned, revived };
-        let (devices, unread_total, previews) = match self.ask(trace, Key::User(user), read).await? {
-            Notification::Wanted { devices, badge, hides_previews } => (devices, badge, !hides_previews),
+        let (devices, previews) = match self.ask(trace, Key::User(user), read).await? {
+            Notification::Wanted { devices, hides_previews, .. } => (devices, !hides_previews),
             Notification::Unneeded(why) => return Err(finished(why.as_str())),
         };
         let devices = self.not_yet_sent(sending.taken, devices).await?;
         let options: Vec<DeviceOptions> = devices.iter().map(|it| it.options.value()).collect();
 
-        // Each of these is fetched only if a device needs it.
         let has_templates = options.iter().any(|it| self.texts.apply_to(it));
         let heading =
             async { if has_templates { self.heading(job).await } else { Ok(ConversationHeading::default()) } };
-        let has_android = devices.iter().any(|it| it.platform == Platform::Android);
-        let is_counted = has_android || options.iter().any(has_clients_badge);
-        let badge = async { if is_counted { self.badge(user, trace).await } else { Ok(Badge::default()) } };
+        let badge = async { Ok(Badge::count(&self.routes, user, None, trace).await?) };
         // Check again that the message is not deleted: the mailbox withdraws a notification only for deletions after
         // its answer above.
         let is_withdrawable = devices.iter().any(NotificationDevice::takes_withdrawals);
@@ -77,9 +74,8 @@ impl Notifier {
                 title,
                 body,
                 image: image.clone(),
-                badge: if has_clients_badge(&options) { badge.total() } else { unread_total },
-                // The total stands in where no device needs the conversation's own count.
-                unread_here: if is_counted { badge.of(conversation) } else { unread_total }.max(1),
+                badge: badge.total(),
+                unread_here: badge.of(conversation).unwrap_or(0).max(1),
                 is_direct: conversation.is_direct(),
                 user: user.clone(),
                 carried: carried.clone().filter(|_| options.events),
@@ -134,11 +130,6 @@ impl Notifier {
             None => Ok(message),
         }
     }
-}
-
-/// Whether the device gets the badge as `badge:get` counts it. Apps that set neither option expect all unread messages.
-const fn has_clients_badge(options: &DeviceOptions) -> bool {
-    options.provider.is_some() || options.withdraw
 }
 
 /// The time until the message disappears, if its timer is running.

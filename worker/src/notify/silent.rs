@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use tertulia_connect::{RedisClient, RedisLink};
+use tertulia_shard_map::Seq;
 use tertulia_wire::{
     WithdrawalJob,
     cluster::{NotificationDevice, Platform},
@@ -11,6 +12,7 @@ use tertulia_wire::{
 
 use super::{EarlyExit, Notifier, Sending, attempts::DeviceResult, finished};
 use crate::{
+    badge::Badge,
     jobs::JobOutcome,
     push::{Push, Withdrawal, Withdrawn},
 };
@@ -33,14 +35,14 @@ impl SilentBudget {
         Self(RedisLink::required(client))
     }
 
-    async fn spend(&self, job: WithdrawalJob, device: &NotificationDevice) -> Result<bool, EarlyExit> {
+    async fn spend(&self, (id, job): (&str, WithdrawalJob), device: &NotificationDevice) -> Result<bool, EarlyExit> {
         // Apple asks for at most two or three an hour. Reads leave a third of the budget to deletions.
         let per_hour: u32 = if device.platform == Platform::Ios { 3 } else { 60 };
         let limit = if job.deleted.is_some() { per_hour } else { per_hour * 2 / 3 };
         // An erasure finds the key by the user's id.
         let key = format!("tertulia:silent:{}:{}", job.user, device.device);
         let mut spend = redis::cmd("EVAL");
-        spend.arg(SPEND).arg(1).arg(key).arg(job.id()).arg(limit);
+        spend.arg(SPEND).arg(1).arg(key).arg(id).arg(limit);
         self.0
             .command(&spend, REDIS_TIMEOUT)
             .await
@@ -65,15 +67,18 @@ impl Notifier {
         let devices = self.not_yet_sent(sending.taken, devices).await?;
         // iOS devices also get a badge update, because silent pushes are rationed and do not reach a force-quit app.
         let on_ios = Vec::from_iter(devices.iter().filter(|it| it.platform == Platform::Ios).cloned());
-        for device in devices {
-            match self.budget.spend(job, &device).await? {
+        // Up to seq 0 there is nothing to withdraw, so an iPhone needs only that.
+        for device in devices.into_iter().filter(|it| seq > Seq::ZERO || it.platform != Platform::Ios) {
+            match self.budget.spend((&sending.taken.id, job), &device).await? {
                 true => allowed.push(device),
                 false => results.push(DeviceResult::of(Some(device.device), JobOutcome::Finished("over_budget"))),
             }
         }
         if !allowed.is_empty() || !on_ios.is_empty() {
-            let (what, badge) =
-                (deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event), self.badge(user, None).await?.total());
+            let (what, badge) = (
+                deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event),
+                Badge::count(&self.routes, user, None, None).await?.total(),
+            );
             let withdrawal = Withdrawal { user: self.user_text(user).await?, conversation, badge, what };
             let sends = allowed.into_iter().map(|device| self.send(sending, device, Push::Withdraw(&withdrawal)));
             results.extend(join_all(sends).await);

@@ -9,7 +9,7 @@ use tertulia_wire::{
 };
 
 use super::EarlyExit;
-use crate::{ask::ask, jobs::JobOutcome};
+use crate::{ask::ask, badge::Badge, jobs::JobOutcome};
 
 /// The event as the reader sees it now.
 pub(super) async fn fetch(
@@ -47,7 +47,10 @@ pub(super) async fn unread(routes: &Routes, user: UserId, message: &EventRecord)
     let check = UnreadCheck { user, conversation: message.conversation, seq: message.seq, sender: message.sender };
     match ask(routes, None, Key::User(user), check).await? {
         StillUnread::Yes { .. } if is_bot(routes, user).await => Err(EarlyExit(JobOutcome::Finished("bot"))),
-        StillUnread::Yes { unread } => Ok(unread),
+        StillUnread::Yes { unread } => {
+            let badge = Badge::count(routes, user, Some(message.conversation), None).await?;
+            Ok(badge.of(message.conversation).unwrap_or(unread))
+        }
         StillUnread::No(reason) => Err(EarlyExit(JobOutcome::Finished(reason.as_str()))),
         StillUnread::NotDelivered => {
             Err(EarlyExit(JobOutcome::again("the message has not reached the user's mailbox")))

@@ -68,6 +68,8 @@ pub(super) enum NotifyInput {
     },
     /// A worker is about to send the notification to a device that supports withdrawing it.
     Shown(Item),
+    /// A worker is about to send a number that counts the messages after these items.
+    Counted(Vec<Item>),
     /// A worker has tried to send the notification.
     Attempted(Item),
     /// These facts did not fit in their channel.
@@ -168,6 +170,7 @@ impl Driver {
                 self.shown.close(slot);
             }
             NotifyInput::Shown(item) => self.shown.add(item, Seq::new(item.seq.get().saturating_sub(1))),
+            NotifyInput::Counted(items) => items.into_iter().for_each(|item| self.shown.count(item)),
             NotifyInput::Attempted(item) => self.tracker.attempted(&item, now_ms),
             NotifyInput::Attached { slot, user } => self.tracker.attached(slot, user),
             NotifyInput::Left { slot, user } => self.tracker.left(slot, user),

@@ -2,7 +2,7 @@
 //!
 //! - [`pending`] (pure) receives what mailboxes fold and decides what is due. Due items are offered to the queue. Before
 //!   a worker pushes, it asks here whether the notification is still needed.
-//! - [`shown`] (pure) decides which notifications to withdraw.
+//! - [`shown`] (pure) decides which notifications to withdraw, and when to correct an icon's number.
 //! - One [`writer`] per store writes devices and notices in its own fenced lane.
 //! - [`load`] rebuilds pending notifications from the store after a take-over. The store is the only durable record, so
 //!   Redis may lose everything and workers may die.
@@ -18,6 +18,7 @@ mod writer;
 use tertulia_connect::RedisClient;
 use tertulia_queue::{Job, QueueName};
 use tertulia_runtime::{
+    clock,
     rpc::Responder,
     tasks::{Supervisor, TaskSpec},
 };
@@ -63,7 +64,11 @@ const OFFERED: Offered<Offer> = Offered {
 fn job(offer: &Offer) -> Job {
     let due = match offer {
         Offer::Notification(due) => due,
-        Offer::Withdrawal(job) => return Job { id: job.id(), payload: encode_job(&DeviceJob::Withdraw(*job)) },
+        Offer::Withdrawal(job) => {
+            // The queue takes each id once, but the icon can need many corrections for one conversation.
+            let id = if job.seq == Seq::ZERO { format!("{}:{}", job.id(), clock::unix_ms()) } else { job.id() };
+            return Job { id, payload: encode_job(&DeviceJob::Withdraw(*job)) };
+        }
     };
     let Due { item: Item { user, conversation, seq, .. }, event, trace } = *due;
     tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "enqueueing notification");
@@ -210,6 +215,11 @@ impl NotifyHandle {
         self.send_control(NotifyInput::Shown(item));
         let notice = WrittenNotice::shown(item.user, item.conversation, item.seq);
         self.offer_unless_busy((item.slot, epoch, store), Write::Notice(notice));
+    }
+
+    /// Records that a number for the user's icon counts these conversations, each from its item's seq on.
+    pub fn counted(&self, items: Vec<Item>) {
+        self.send_control(NotifyInput::Counted(items));
     }
 
     pub fn record(&self, place: (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {

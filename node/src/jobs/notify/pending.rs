@@ -49,11 +49,17 @@ pub enum Fact {
     Read(Item),
     /// The item's message was deleted.
     Deleted { item: Item, event: EventId },
+    /// The user has muted or hidden the conversation.
+    Uncounted(Item),
 }
 
 impl Fact {
     pub const fn slot(&self) -> Slot {
-        let (Self::Message { item, .. } | Self::Seen(item) | Self::Read(item) | Self::Deleted { item, .. }) = self;
+        let (Self::Message { item, .. }
+        | Self::Seen(item)
+        | Self::Read(item)
+        | Self::Deleted { item, .. }
+        | Self::Uncounted(item)) = self;
         item.slot
     }
 }
@@ -260,7 +266,7 @@ impl PendingNotifications {
                 self.message(Due { item, event, trace }, created_at_ms, now_ms);
             }
             Fact::Seen(item) => self.seen(&item),
-            Fact::Read(_) | Fact::Deleted { .. } => {}
+            Fact::Read(_) | Fact::Deleted { .. } | Fact::Uncounted(_) => {}
         }
     }
 

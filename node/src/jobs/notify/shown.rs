@@ -1,5 +1,8 @@
 //! Tracks the notifications that devices show, and decides when to withdraw them. Pure.
 //!
+//! A withdrawal also has the number for the app's icon. That number counts messages that caused no notification too. When one of those
+//! no longer counts, a withdrawal up to seq 0 corrects it.
+//!
 //! Only notifications to devices that asked for withdrawals are here. For anybody else, a read or a deletion is one
 //! failed look-up. Withdrawals are best effort, as silent pushes are: at a bound, they are dropped.
 
@@ -25,6 +28,10 @@ struct Span {
 
 pub struct ShownNotifications {
     spans: Generations<(Slot, UserId, ConversationId), Span>,
+    /// The users who have been notified on such a device.
+    icons: Generations<(Slot, UserId), ()>,
+    /// The conversations in the last number that was sent, each with the read mark from which it counted.
+    counted: Generations<(Slot, UserId, ConversationId), Seq>,
     waiting: HashMap<Cause, Seq>,
     order: VecDeque<(i64, Cause)>,
     waiting_max: usize,
@@ -32,12 +39,14 @@ pub struct ShownNotifications {
 
 impl ShownNotifications {
     pub fn new(items_max: usize) -> Self {
-        let spans = Generations::new(items_max.div_ceil(2));
-        Self { spans, waiting: HashMap::new(), order: VecDeque::new(), waiting_max: items_max }
+        let half = items_max.div_ceil(2);
+        let (spans, icons, counted) = (Generations::new(half), Generations::new(half), Generations::new(half));
+        Self { spans, icons, counted, waiting: HashMap::new(), order: VecDeque::new(), waiting_max: items_max }
     }
 
     /// The messages after `after` up to the item's were sent to a device.
     pub fn add(&mut self, item: Item, after: Seq) {
+        self.icons.insert((item.slot, item.user), ());
         let key = (item.slot, item.user, item.conversation);
         match self.spans.get_mut(&key) {
             Some(span) => *span = Span { after: span.after.min(after), newest: span.newest.max(item.seq) },
@@ -45,27 +54,52 @@ impl ShownNotifications {
         }
     }
 
+    /// A number for the icon counts the messages after the item.
+    pub fn count(&mut self, Item { slot, user, conversation, seq }: Item) {
+        if self.icons.get_mut(&(slot, user)).is_some() {
+            self.counted.insert((slot, user, conversation), seq);
+        }
+    }
+
     pub fn close(&mut self, slot: Slot) {
         self.spans.retain(|(of, ..), _| *of != slot);
+        self.icons.retain(|(of, _), ()| *of != slot);
+        self.counted.retain(|(of, ..), _| *of != slot);
     }
 
     pub fn fact(&mut self, fact: Fact, now_ms: i64) {
-        let (Item { slot, user, conversation, seq }, deleted) = match fact {
-            Fact::Read(item) => (item, None),
-            Fact::Deleted { item, event } => (item, Some(event)),
+        let (item, withdrawal) = match fact {
+            Fact::Read(item) => (item, self.obsolete(item, None)),
+            Fact::Deleted { item, event } => (item, self.obsolete(item, Some(event))),
+            Fact::Uncounted(item) => (item, None),
             Fact::Message { .. } | Fact::Seen(_) => return,
         };
+        let Item { slot, user, conversation, seq } = item;
         let key = (slot, user, conversation);
-        let Some(span) = self.spans.get_mut(&key).filter(|span| seq > span.after) else { return };
+        let falls = self.counted.peek(&key).is_some_and(|read| seq > *read || matches!(fact, Fact::Uncounted(_)));
+        if falls {
+            self.counted.remove(&key);
+        }
+        let correction = falls.then_some(WithdrawalJob { user, conversation, seq: Seq::ZERO, deleted: None });
+        if let Some(job) = withdrawal.or(correction) {
+            self.withdraw(job, now_ms);
+        }
+    }
+
+    /// The withdrawal that a read up to the item, or else its deletion, calls for.
+    fn obsolete(&mut self, item: Item, deleted: Option<EventId>) -> Option<WithdrawalJob> {
+        let Item { slot, user, conversation, seq } = item;
+        let key = (slot, user, conversation);
+        let span = self.spans.get_mut(&key).filter(|span| seq > span.after)?;
         match deleted {
-            Some(_) if seq > span.newest => return,
+            Some(_) if seq > span.newest => return None,
             Some(_) if seq > span.after.next() => {}
             _ => span.after = seq,
         }
         if span.after >= span.newest {
             self.spans.remove(&key);
         }
-        self.withdraw(WithdrawalJob { user, conversation, seq, deleted }, now_ms);
+        Some(WithdrawalJob { user, conversation, seq, deleted })
     }
 
     /// Makes the job due after a short wait.

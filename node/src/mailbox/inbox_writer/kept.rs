@@ -1,14 +1,17 @@
 //! A user's own state of a conversation (pinned, archived, draft and so on), which is committed as part of the inbox
 //! row.
 
-use tertulia_shard_map::Slot;
+use tertulia_shard_map::{Seq, Slot};
 use tertulia_wire::{
     Open,
     cluster::{CallReply, Keep, Refusal},
 };
 
 use super::{InboxWriter, changes::Changes, memory::Memory};
-use crate::mailbox::{fold, updates::SessionUpdate};
+use crate::{
+    jobs::notify::{Fact, Item},
+    mailbox::{fold, updates::SessionUpdate},
+};
 
 pub(super) fn decide(memory: &Memory, changes: &mut Changes, slot: Slot, keep: &Keep) {
     let key = (keep.user, keep.conversation);
@@ -16,6 +19,10 @@ pub(super) fn decide(memory: &Memory, changes: &mut Changes, slot: Slot, keep: &
     if let Some(changed) = row.and_then(|row| fold::keep(row, keep)) {
         changes.rows.insert(key, (slot, changed));
         changes.kept.insert(key);
+        if keep.change.get().is_some_and(|it| it.muted_until_ms > Some(0) || it.hidden_seq > Some(Seq::ZERO)) {
+            let item = Item { slot, user: keep.user, conversation: keep.conversation, seq: Seq::ZERO };
+            changes.facts.push(Fact::Uncounted(item));
+        }
     }
 }
 

@@ -1,9 +1,9 @@
 //! The rows of a mailbox that may have unread messages. Its owner loads them once and then keeps them current, so that
-//! neither the unread total nor the badge reads the mailbox again.
+//! the badge does not read the mailbox again.
 
 use std::{cmp::Reverse, collections::HashMap};
 
-use tertulia_shard_map::{ConversationId, MessageNo, Seq, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::cluster::{GroupSize, InboxRow, LIST_ITEMS_MAX, RowFields, UnreadSpan};
 
 use crate::store::{
@@ -31,7 +31,8 @@ const MUTES: &str = "SELECT want.ord, n.* FROM unnest($2::uuid[]) WITH ORDINALIT
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UnreadRow {
     pub span: UnreadSpan,
-    pub read_message_no: MessageNo,
+    /// Set if the user has hidden the conversation, and its row has no later event.
+    pub hidden_seq: Option<Seq>,
     last_at_ms: i64,
     muted_until_ms: i64,
 }
@@ -80,8 +81,9 @@ impl UnreadRows {
         let span = UnreadSpan { read_seq, last_seq: (!is_large).then_some(row.last_seq), ..UnreadSpan::of(row) };
         let own_mute = row.fields.get().and_then(RowFields::muted_until_ms);
         let muted_until_ms = own_mute.or_else(|| self.mutes.get(&row.conversation).copied()).unwrap_or(0);
-        let InboxRow { conversation, read_message_no, last_at_ms, .. } = *row;
-        self.rows.insert(conversation, UnreadRow { span, read_message_no, last_at_ms, muted_until_ms });
+        let hidden_seq =
+            row.fields.get().and_then(|it| Some(it.kept.as_ref()?.hidden_seq)).filter(|it| *it >= row.last_seq);
+        self.rows.insert(row.conversation, UnreadRow { span, hidden_seq, last_at_ms: row.last_at_ms, muted_until_ms });
     }
 }
 

@@ -80,7 +80,8 @@ mod tests {
         let der = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap().to_pkcs8v1().unwrap();
         let pem = format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", BASE64_STANDARD.encode(der));
         let vapid = Vapid::new(&pem, "mailto:ops@example.org".to_owned()).unwrap();
-        let at = |url: &str, hours| vapid.authorization(&url.parse().unwrap(), UNIX_EPOCH + Duration::from_hours(hours));
+        let at =
+            |url: &str, hours| vapid.authorization(&url.parse().unwrap(), UNIX_EPOCH + Duration::from_hours(hours));
         let first = at("https://a.test/1", 0).unwrap();
         assert_eq!(at("https://a.test/2", 5).unwrap(), first);
         assert_ne!(at("https://b.test/1", 0).unwrap(), first);

@@ -52,3 +52,17 @@ fn a_read_after_a_deletion_withdraws_only_if_notifications_remain() {
 fn withdrawals_above_the_bound_are_dropped() {
     assert_eq!(withdrawn(&mut showing(1, 9), &[2, 3, 4, 5, 6, 7].map(deleted)), [2, 3, 4, 5]);
 }
+
+#[test]
+fn the_icon_is_corrected_once_when_a_conversation_that_it_counts_falls() {
+    let other = |seq| Item { conversation: ConversationId::from_u128(9), ..item(seq) };
+    let deletion = Fact::Deleted { item: other(4), event: EventId::from_u128(4) };
+    for fact in [Fact::Read(other(4)), deletion, Fact::Uncounted(other(0))] {
+        let (mut shown, mut never_notified) = (showing(5, 7), ShownNotifications::new(4));
+        shown.count(other(3));
+        never_notified.count(other(3));
+        assert!(withdrawn(&mut shown, &[Fact::Read(other(3)), Fact::Seen(other(4))]).is_empty());
+        assert_eq!(withdrawn(&mut shown, &[fact]), [0]);
+        assert!(withdrawn(&mut shown, &[fact]).is_empty() && withdrawn(&mut never_notified, &[fact]).is_empty());
+    }
+}

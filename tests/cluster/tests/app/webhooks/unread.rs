@@ -71,6 +71,7 @@ async fn a_run_of_unread_messages_causes_one_webhook_after_the_delay_even_throug
     lose_memory_and_redis(&cluster, || ()).await;
     caught_up(&cluster, CURSOR).await;
     assert_eq!(BTreeSet::from_iter(mail.taken(UNREAD).into_keys()), expected);
+    assert_eq!(mail.taken(UNREAD)[&id(away.user, &kept)]["data"]["unread"], 1, "without the deleted message");
     assert_eq!(
         mail.taken(UNREAD)[&id(away.user, &first)]["data"],
         json!({"user_id": away.user, "conversation_id": first["conversation_id"], "unread": 50, "message": first})

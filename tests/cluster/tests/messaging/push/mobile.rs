@@ -126,6 +126,7 @@ async fn mobile_push_follows_device_options_and_reports_a_reason_for_each_outcom
         a_registration_that_cannot_work_is_refused(&scene),
         each_device_gets_its_texts_its_badge_and_its_event(&scene),
         reads_and_deletions_withdraw_within_the_budget(&scene),
+        the_icon_falls_with_messages_that_were_never_notified(&scene),
         each_outcome_has_its_reason(&scene),
         android_gets_the_count_of_each_conversation(&scene),
         a_device_that_has_registered_again_outlasts_apples_older_verdict(&scene),
@@ -175,7 +176,7 @@ async fn each_device_gets_its_texts_its_badge_and_its_event(scene: &Scene) {
     assert_eq!(json!([push["aps"]["alert"]["title"], push["body"]["event"]]), json!(["Pedido: Café", null]));
     assert_eq!(json!([push["aps"]["badge"], caro.ask("GET", "/v1/badge", Value::Null).await["count"]]), json!([1, 1]));
     let old = scene.stage.wait_for(&["released-app"], 2).await;
-    assert_eq!((&*old[0].title, &*old[0].body, old[1].badge), ("ana", "¿Vienes?", Some(2)));
+    assert_eq!((&*old[0].title, &*old[0].body, old[1].badge), ("ana", "¿Vienes?", Some(1)));
     assert!(!old[0].data.contains_key("event"));
 
     caro.ask("PUT", "/v1/notifications/previews", json!({ "enabled": false })).await;
@@ -215,6 +216,43 @@ async fn reads_and_deletions_withdraw_within_the_budget(scene: &Scene) {
     assert_eq!(scene.apns.wait_for(&other, 4).await.len(), 4, "it did not ask for withdrawals");
     eventually("the icon's number to fall", async || scene.apns.badge(&phone).filter(|badge| *badge == 0)).await;
     assert_eq!(scene.apns.badge(&other), None);
+}
+
+async fn the_icon_falls_with_messages_that_were_never_notified(scene: &Scene) {
+    let (mut chats, phone) = (Vec::new(), FakeApns::token(30));
+    for _ in 0..5 {
+        let chat = scene.reader("omar").await;
+        chats.push((chat.gets("before the phone").await, chat));
+    }
+    let [(read, reading), (deleted, deleting), (_, muting), (hidden, hiding), (_, notified)] = &chats[..] else {
+        panic!()
+    };
+    let count_is = async |count| {
+        let is_it = async || (reading.ask("GET", "/v1/badge", Value::Null).await["count"] == count).then_some(());
+        eventually("the badge", is_it).await;
+    };
+    let icon_is = async |count| {
+        eventually(&format!("{count} on the icon"), async || scene.apns.badge(&phone).filter(|it| *it == count)).await;
+        count_is(count).await;
+    };
+    count_is(5).await;
+    reading.ask("POST", REGISTER, iphone(&phone, json!({ "provider": "apns", "withdraw": true }))).await;
+    notified.gets("notified").await;
+    assert_eq!(scene.push(&phone, 1).await["aps"]["badge"], 6);
+    let keep = async |chat: &Reader<'_>, change| {
+        chat.ask("PATCH", &format!("{}/kept", chat.group), json!({ "change": change })).await
+    };
+    reading.reads(read).await;
+    icon_is(5).await;
+    deleting.loses(deleted).await;
+    icon_is(4).await;
+    keep(muting, json!({ "muted_until_ms": 4_000_000_000_000_i64 })).await;
+    icon_is(3).await;
+    keep(hiding, json!({ "hidden_seq": hidden["seq"] })).await;
+    icon_is(2).await;
+    assert_eq!(scene.apns.wait_for(&phone, 1).await.len(), 1, "the budget for silent pushes is untouched");
+    hiding.gets("listed again").await;
+    count_is(4).await;
 }
 
 async fn android_gets_the_count_of_each_conversation(scene: &Scene) {
