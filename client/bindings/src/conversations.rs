@@ -69,6 +69,12 @@ impl TertuliaClient {
         Ok(self.0.badge()?)
     }
 
+    /// The server's time in milliseconds since 1970. Compute and compare `muted_until_ms` with it: the device's clock
+    /// can be hours off.
+    pub fn server_time_ms(&self) -> Fallible<i64> {
+        Ok(self.0.server_time_ms()?)
+    }
+
     /// Lists who reacted to a message, or only with `emoji`. For the next page, pass the last user as `after_id`. Needs
     /// a connection.
     #[uniffi::method(default(emoji = None, after_id = None))]

@@ -92,7 +92,7 @@ pub fn start(
     announcer: Announcer,
 ) -> Result<(Requests, JoinHandle<()>), ClientError> {
     // Erase expired messages before the app can read them. If this fails, the thread retries.
-    let mut clock = ServerClock::new(store.clock()?);
+    let mut clock = ServerClock::new(store.reads().clock()?);
     let _ = timers::run(&mut store, clock.now_ms());
     let _ = store.set_synced(false);
     store.encrypt_queued_texts()?;

@@ -8,7 +8,7 @@ use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{Event, Timer, TimerStart};
 
 use crate::{
-    Store, StoreError, Touched,
+    Reads, Store, StoreError, Touched,
     sql::{Id, count},
 };
 
@@ -89,17 +89,19 @@ pub struct StoredClock {
     pub at_ms: i64,
 }
 
-impl Store {
+impl Reads<'_> {
     /// `None` until a server has sent its time.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn clock(&self) -> Result<Option<StoredClock>, StoreError> {
+    pub fn clock(self) -> Result<Option<StoredClock>, StoreError> {
         let sql = "SELECT clock_offset_ms, clock_at_ms FROM sync_state WHERE clock_at_ms IS NOT NULL";
         let read = |row: &rusqlite::Row<'_>| Ok(StoredClock { offset_ms: row.get(0)?, at_ms: row.get(1)? });
         Ok(self.connection.query_row(sql, [], read).optional()?)
     }
+}
 
+impl Store {
     /// # Errors
     /// If the disk is full or fails.
     pub fn set_clock(&mut self, clock: StoredClock) -> Result<(), StoreError> {

@@ -100,7 +100,7 @@ test("a run of unreadable messages appears under its last date, has a limit, and
   const day = (key) => ({ type: "day", key });
   const text = (text) => ({ type: "message", text });
   const lost = (more) => ({ type: "message", decryptState: "key_missing", failures: [], atMs: 0, ...more });
-  const folded = (...rows) => outline(foldUnreadable(rows, () => {}));
+  const folded = (...rows) => outline(foldUnreadable(rows, { onDevice: (ms) => ms }, () => {}));
   assert.deepEqual(folded(day("Mon"), lost(), day("Tue"), lost(), text("b")), ["Tue", 2, "b"]);
   assert.deepEqual(folded(day("Mon"), text("a"), lost(), day("Tue"), lost()), ["Mon", "a", "Tue", 2]);
   assert.deepEqual(folded(day("Mon"), lost(), day("Tue"), text("b")), ["Mon", 1, "Tue", "b"]);

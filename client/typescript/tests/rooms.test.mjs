@@ -34,13 +34,13 @@ test("a room stays closed if another room's listener closes it during an update"
 });
 
 /** A room with a pinned poll, and the commands that its session has sent. */
-function watched({ userId = "me", page, history } = {}) {
+function watched({ userId = "me", page, history, clock = new Clock("", null) } = {}) {
   const asked = [];
   const request = async (_, data) => {
     asked.push(data);
     return { events: history };
   };
-  const rooms = new Rooms({ clock: new Clock("", null), connection: { request }, userId });
+  const rooms = new Rooms({ clock, connection: { request }, userId });
   const [room, common] = [rooms.watch("R"), { conversation_id: "R", viewers: 1_000 }];
   const settings = { pinned: [{ message_id: "m1", message_seq: 1 }] };
   rooms.apply("room:page", { ...common, settings, events: [message(1)], last_seq: 1, ...page });
@@ -95,10 +95,14 @@ test("an older poll that is pinned shows the viewer's own vote", async () => {
   assert.equal(room.pinned[0].reactions[0].mine, true);
 });
 
-test("a visitor asks for a new page before a link expires, and only once", (t) => {
+test("a visitor asks for a new page before a link expires by the server's clock, and only once", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const events = [{ ...message(1), attachments: [{ key: "k" }] }];
-  const { asked } = watched({ userId: null, page: { events, files: [{ key: "k", expires_at_ms: 300_000 }] } });
+  t.mock.method(performance, "now", () => Date.now());
+  const clock = new Clock("", null);
+  clock.welcomed({ now_ms: 7_000_000 });
+  const page = { events, files: [{ key: "k", expires_at_ms: 7_300_000 }] };
+  const { asked } = watched({ userId: null, page, clock });
   const askedAfter = (ms) => (t.mock.timers.tick(ms), asked.length);
   assert.deepEqual([230_000, 45_000, 600_000].map(askedAfter), [1, 2, 2]);
 });

@@ -35,7 +35,7 @@ function keepItems({ client, go }, conversation, anchor) {
   const muteFor = (/** @type {number} */ seconds) => ({
     id: String(seconds),
     label: seconds === Infinity ? t.muteAlways : words.format.duration(seconds),
-    run: () => client.keep(conversation, { muted_until_ms: mutedUntilMs(seconds) }),
+    run: () => client.keep(conversation, { muted_until_ms: mutedUntilMs(seconds, client) }),
   });
   const mute = () => openMenu(anchor, t.mute, ...MUTE_SECONDS.map(muteFor).map(menuItem));
   const remove = () =>

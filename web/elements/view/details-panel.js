@@ -99,7 +99,7 @@ function invitationsSection({ client, options }, group) {
   });
   const made = field(t.web.inviteHint, link);
   const invite = async () => {
-    const code = await client.groups.invite(group, Date.now() + INVITATION_MS);
+    const code = await client.groups.invite(group, client.clock.now() + INVITATION_MS);
     link.value = options.inviteLink?.({ id: group.id, view: "join", code }) ?? "";
     made.hidden = false;
     link.focus();
@@ -114,7 +114,7 @@ function invitationsSection({ client, options }, group) {
   const element = h("div", { class: "section" }, h("h3", { class: "eyebrow" }, t.web.invitations), create, made, list);
   const render = () => {
     element.hidden = !options.inviteLink || !infoOf(client, group).may.add;
-    const open = group.settings.invitations.filter((it) => it.expires_at_ms > Date.now());
+    const open = group.settings.invitations.filter((it) => it.expires_at_ms > client.clock.now());
     redraw(
       list,
       open.map(({ id, created_by: by }) => [id, client.nameOf(by)]),

@@ -7,6 +7,7 @@ use tertulia_client_store::{ConversationSummary, FailedCommand, Hit, Message, Me
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
 
 use super::{Client, ClientError};
+use crate::clock::ServerClock;
 
 impl Client {
     pub(super) fn read<T>(&self, read: impl FnOnce(Reads<'_>) -> Result<T, StoreError>) -> Result<T, ClientError> {
@@ -110,7 +111,17 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn badge(&self) -> Result<u64, ClientError> {
-        self.read(|reads| reads.badge(crate::clock::now_ms()))
+        let now_ms = self.server_time_ms()?;
+        self.read(|reads| reads.badge(now_ms))
+    }
+
+    /// Returns the server's time in milliseconds since 1970, or the device's before the first connection. Compute and
+    /// compare `muted_until_ms` with it: the device's clock can be hours off.
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn server_time_ms(&self) -> Result<i64, ClientError> {
+        self.read(|reads| Ok(ServerClock::new(reads.clock()?).now_ms()))
     }
 
     /// Returns a user's name, if it is known on this device.

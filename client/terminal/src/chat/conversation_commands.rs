@@ -1,6 +1,5 @@
 //! Carries out commands about threads, settings, invitations and the user's own state of a conversation.
 
-use jiff::Timestamp;
 use serde_json::{Value, json};
 use tertulia_client::{
     ConversationChange, ConversationId, ConversationSettings, ConversationSummary, KeptChange, Message, MessageId,
@@ -66,7 +65,7 @@ impl EffectWorker {
             ConversationCommand::WhoReacted => return self.who_reacted(message?.id),
             ConversationCommand::Clear(what) if what == "history" => client.clear_history(id)?,
             ConversationCommand::Clear(_) => return Err(Failure("this cannot be undone: type /clear history".into())),
-            ConversationCommand::Keep(how) => client.keep(id, toggled(&summary, &how)?)?,
+            ConversationCommand::Keep(how) => client.keep(id, toggled(&summary, &how, client.server_time_ms()?)?)?,
         }
         Ok(None)
     }
@@ -148,7 +147,7 @@ impl EffectWorker {
         let hours = hours
             .map_or(Ok(INVITATION_HOURS), |hours| hours.parse())
             .map_err(|_| "expected a number of hours".to_owned())?;
-        let code = self.client.invite(id, Timestamp::now().as_millisecond() + i64::from(hours) * HOUR_MS)?;
+        let code = self.client.invite(id, self.client.server_time_ms()? + i64::from(hours) * HOUR_MS)?;
         Ok(Some(RequestResult::Text {
             title: format!("invitation for {hours} h"),
             lines: vec![format!("/join {id}/{code}")],
@@ -163,7 +162,7 @@ impl EffectWorker {
         for pin in &settings.pinned {
             lines.push(format!("pinned · {}", self.line_at(*id, pin.message_seq)?));
         }
-        let now_ms = Timestamp::now().as_millisecond();
+        let now_ms = self.client.server_time_ms()?;
         let invitations = settings.invitations.iter().filter(|it| it.expires_at_ms > now_ms);
         lines.extend(
             invitations.map(|it| format!("invitation {}: {} h left", it.id, (it.expires_at_ms - now_ms) / HOUR_MS)),
@@ -199,14 +198,18 @@ fn option(words: &str) -> Result<SettingsChange, String> {
     serde_json::from_value(json!({ name: value })).map_err(|error| format!("{name}: {error}"))
 }
 
-fn toggled(ConversationSummary { kept, last_seq, .. }: &ConversationSummary, how: &str) -> Result<KeptChange, String> {
+fn toggled(
+    ConversationSummary { kept, last_seq, .. }: &ConversationSummary,
+    how: &str,
+    now_ms: i64,
+) -> Result<KeptChange, String> {
     let mut change = KeptChange::default();
     match how {
         "pinned" => change.pinned = Some(!kept.pinned),
         "archived" => change.archived = Some(!kept.archived),
         "unread" => change.marked_unread = Some(!kept.marked_unread),
         "hidden" => change.hidden_seq = Some(if kept.is_hidden_at(*last_seq) { Seq::ZERO } else { *last_seq }),
-        "muted" if kept.muted_until_ms > Timestamp::now().as_millisecond() => change.muted_until_ms = Some(0),
+        "muted" if kept.muted_until_ms > now_ms => change.muted_until_ms = Some(0),
         "muted" => change.muted_until_ms = Some(FOR_EVER_MS),
         _ => return Err("expected pinned, archived, hidden, unread or muted".into()),
     }

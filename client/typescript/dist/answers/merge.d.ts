@@ -72,7 +72,11 @@ export type Lookups = {
      * that are not among the items
      */
     newestIndex: (questionId: string, sender: string) => number;
+    /**
+     * by the device's clock
+     */
     lastDeltaAtMs: (questionId: string) => number;
+    onDevice: (serverMs: number) => number;
     /**
      * whether its answer has got a message since its last edit, even a deleted one
      */

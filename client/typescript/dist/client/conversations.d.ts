@@ -17,7 +17,8 @@ export class Conversations {
     /** Forgets one that was deleted. */
     bury({ id, deletedSeq }: Conversation): void;
     deletedSeqOf(id: string): number;
-    get badge(): number;
+    /** @param {number} nowMs the server's time */
+    badgeAt(nowMs: number): number;
     get unread(): number;
     /** What is in the outbox tells of conversations too. */
     restore({ conversationId, type, data, fromAudience }: import("./outbox.js").Outgoing): void;

@@ -133,6 +133,8 @@ export class Conversation {
     get mayCountBlocked(): boolean;
     /** How this user keeps it, with changes that are still on their way. */
     get kept(): import("../schemas.generated.js").Kept;
+    /** @param {number} nowMs the server's time: `client.clock.now()` */
+    isMutedAt(nowMs: number): boolean;
     /** Whether the user hid it and nothing has come since, or the back end hides it and the user has no draft in it. */
     get isHidden(): boolean;
     /** Whether it has `hidden_until_message` and no message. Until its settings are known, an empty one counts too. */

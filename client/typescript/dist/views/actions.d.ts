@@ -139,7 +139,7 @@ export function mayOpenGroup({ features, user }: Client, { conversation, may }: 
 export function mayLiftBan({ locked }: {
     locked?: boolean;
 }): boolean;
-export function mutedUntilMs(seconds: number): number;
+export function mutedUntilMs(seconds: number, client?: Client): number;
 export type ComposerFeature = (typeof COMPOSER_FEATURES)[number];
 import type { Client } from "../index.js";
 import type { ConversationInfo } from "./conversations.js";

@@ -37,9 +37,10 @@ export function foldLines(all: Row[], me: string): Row[];
 /**
  * Makes one row of consecutive messages whose keys are missing. The row appears under the date of the newest one.
  * @param {Row[]} all
+ * @param {import("../client/client.js").Client["clock"]} clock
  * @param {import("./view.js").ExpireAt} expireAt
  */
-export function foldUnreadable(all: Row[], expireAt: import("./view.js").ExpireAt): Row[];
+export function foldUnreadable(all: Row[], clock: import("../client/client.js").Client["clock"], expireAt: import("./view.js").ExpireAt): Row[];
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */
 export function foldThreads(all: Row[]): Row[];
 export function localDayOf(ms: number): number;

@@ -60,6 +60,7 @@ export class Answers {
             it.temp_id.startsWith(`answer:${reply_to}:`),
         ),
       lastDeltaAtMs: (id) => this.#core.streams.lastDeltaAtMs(id),
+      onDevice: (serverMs) => this.#core.clock.onDevice(serverMs),
       chunksOf: (messages, open) => this.chunksOf(messages, open),
       isStopping: (id, sender) =>
         [...this.#stops].some((it) => it.questionId === id && (it.sender ?? sender) === sender),

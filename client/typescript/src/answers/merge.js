@@ -34,7 +34,8 @@ import { attemptsOf, foldChunks } from "./chunks.js";
  * @property {(questionId: string, sender: string) => boolean} isStopping
  * @property {(questionId: string, sender: string) => number} newestIndex the answer's highest index, including messages
  *   that are not among the items
- * @property {(questionId: string) => number} lastDeltaAtMs
+ * @property {(questionId: string) => number} lastDeltaAtMs by the device's clock
+ * @property {(serverMs: number) => number} onDevice
  * @property {(message: Event) => boolean} isFollowed whether its answer has got a message since its last edit, even a deleted one
  * @property {Set<string>} superseded
  * @property {(message: Event, approval: Approval) => boolean} hasEnded
@@ -128,8 +129,8 @@ function joined(pieces, item, lookups) {
   // An answer stays on screen if one of its tool calls was approved, or can still be approved.
   const isSuperseded = lookups.superseded.has(messages[0]?.id) && approvals.every((it) => it.hasEnded);
   const isReplaced = (newestIndex > last.index && last.status !== "continued") || isSuperseded;
-  // The device's clock may be ahead of the server's.
-  const activeAtMs = event ? Math.max(event.created_at_ms, lookups.lastDeltaAtMs(questionId)) : Infinity;
+  const storedAtMs = event ? lookups.onDevice(event.created_at_ms) : Infinity;
+  const activeAtMs = Math.max(storedAtMs, lookups.lastDeltaAtMs(questionId));
   const isOverdue = Date.now() - activeAtMs > CONTINUATION_MS;
   const unfinished = newestIndex > last.index ? "done" : isOverdue ? "interrupted" : "writing";
   const status = last.status === "continued" ? unfinished : last.status;

@@ -242,7 +242,7 @@ export class Client extends ClientBase {
 
   /** Unread messages without muted conversations, and without those that were deleted or have expired. */
   get badge() {
-    return this.#core.conversations.badge;
+    return this.#core.conversations.badgeAt(this.clock.now());
   }
 
   /** The name of a user; `undefined` while it is not known: `change` tells when it is. */

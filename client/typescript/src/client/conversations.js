@@ -57,8 +57,9 @@ export class Conversations {
     return this.get(id)?.deletedSeq ?? this.tombstones.get(id) ?? 0;
   }
 
-  get badge() {
-    return this.all.reduce((sum, it) => sum + (it.kept.muted_until_ms > Date.now() ? 0 : it.unreadVisible), 0);
+  /** @param {number} nowMs the server's time */
+  badgeAt(nowMs) {
+    return this.all.reduce((sum, it) => sum + (it.isMutedAt(nowMs) ? 0 : it.unreadVisible), 0);
   }
 
   get unread() {

@@ -261,6 +261,11 @@ export class Conversation {
     return this.keeping ? keptAfter(kept, this.keeping) : kept;
   }
 
+  /** @param {number} nowMs the server's time: `client.clock.now()` */
+  isMutedAt(nowMs) {
+    return this.kept.muted_until_ms > nowMs;
+  }
+
   /** Whether the user hid it and nothing has come since, or the back end hides it and the user has no draft in it. */
   get isHidden() {
     const { hidden_seq, draft } = this.kept;

@@ -67,7 +67,7 @@ export class RoomFeed {
     this.window = new MessageWindow(this.#session.userId, page);
     this.window.keepEarlier(before);
     this.#keepPinned(page.pinned);
-    this.#pageAtMs = Date.now();
+    this.#pageAtMs = this.#session.clock.now();
     this.#take(page);
     if (
       this.#session.userId &&
@@ -213,12 +213,12 @@ export class RoomFeed {
     const [nowMs, { clock }] = [Date.now(), this.#session];
     this.window.change((event) => timed(event, { me: "", readNo: Infinity, nowMs: clock.now() }));
     for (const [key, stream] of this.streams) if (stream.expiresAtMs <= nowMs) this.streams.delete(key);
-    if (this.#renewsAtMs <= nowMs) {
-      this.#pageAtMs = nowMs;
+    if (this.#renewsAtMs <= clock.now()) {
+      this.#pageAtMs = clock.now();
       this.onLinksExpiring?.();
     }
     const nextMs = Math.min(
-      this.#renewsAtMs,
+      clock.onDevice(this.#renewsAtMs),
       ...[...this.window.messages, ...this.window.pinned].map((it) => clock.onDevice(it.disappears_at_ms ?? Infinity)),
       ...[...this.streams.values()].map((it) => it.expiresAtMs),
     );

@@ -73,7 +73,7 @@ export class OpenRoom {
 
   linkOf(/** @type {string} */ key) {
     const { url, expires_at_ms: endMs = Infinity } = this.#feed?.files.get(key) ?? {};
-    return this.#rooms.isVisitor || endMs > Date.now() + LINK_MARGIN_MS ? url : undefined;
+    return this.#rooms.isVisitor || endMs > this.#core.clock.now() + LINK_MARGIN_MS ? url : undefined;
   }
 
   /** Sends a heart, and shows it at once. */

@@ -288,5 +288,9 @@ export async function removeConversation(client, conversation) {
   await client.keep(conversation, { hidden_seq: seq, cleared_seq: seq });
 }
 
-/** The value of `muted_until_ms` for one of `MUTE_SECONDS`. */
-export const mutedUntilMs = (/** @type {number} */ seconds) => Math.min(FOR_EVER_MS, Date.now() + seconds * 1000);
+/**
+ * The value of `muted_until_ms` for one of `MUTE_SECONDS`.
+ * @param {number} seconds
+ * @param {Client} [client] for the server's time. Without it, a device with a wrong clock mutes for the wrong time
+ */
+export const mutedUntilMs = (seconds, client) => Math.min(FOR_EVER_MS, (client?.clock ?? Date).now() + seconds * 1000);

@@ -17,7 +17,7 @@ export function deservesAlert(client, message) {
   const conversation = client.conversation(message.conversation_id);
   const isNews = !client.isMine(message) && !message.silent && client.clock.now() - message.created_at_ms < FRESH_MS;
   if (!conversation || !isNews || isAlertOver(client, message)) return false;
-  const isQuiet = conversation.kept.muted_until_ms > Date.now() || conversation.kind === "large_group";
+  const isQuiet = conversation.isMutedAt(client.clock.now()) || conversation.kind === "large_group";
   return !isQuiet || mentionsUser(message, client.userId);
 }
 

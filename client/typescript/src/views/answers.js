@@ -50,8 +50,8 @@ export function shownAnswerOf(client, conversation, answer, expireAt) {
   const mayAct = !isReplaced && !conversation.isInAudience && whyReadOnly(client, conversation) === null;
 
   function isBefore(/** @type {number} */ atMs) {
-    if (isReplaced || Date.now() >= atMs) return false;
-    expireAt(atMs);
+    if (isReplaced || client.clock.now() >= atMs) return false;
+    expireAt(client.clock.onDevice(atMs));
     return true;
   }
   const isRequested = requestedAtMs !== undefined && isBefore(requestedAtMs + START_WAIT_MS);

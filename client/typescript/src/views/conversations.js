@@ -43,7 +43,7 @@ export function listView(client, { archived = false, type, windowed = false } = 
     return {
       items: [...rows.filter((it) => it.isPinned), ...rows.filter((it) => !it.isPinned)],
       archivedCount: inArchive.length,
-      archivedUnread: badgeOf(inArchive, expireAt),
+      archivedUnread: badgeOf(client, inArchive, expireAt),
       isLoading: rows.length === 0 && !client.isSynced && !client.stoppedBy,
     };
   });
@@ -79,6 +79,7 @@ export function unreadView(client, id, { type } = {}) {
   return select(client, (expireAt) => {
     if (id !== undefined) return client.conversation(id)?.unreadVisible ?? 0;
     return badgeOf(
+      client,
       client.list().filter((it) => hasType(it, type)),
       expireAt,
     );
@@ -89,13 +90,23 @@ export function unreadView(client, id, { type } = {}) {
 export const hasType = (/** @type {Conversation} */ { settings }, /** @type {string | undefined} */ type) =>
   type === undefined || settings.type === type;
 
-function badgeOf(/** @type {Conversation[]} */ conversations, /** @type {ExpireAt} */ expireAt) {
-  return conversations.reduce((sum, it) => sum + (isMuted(it, expireAt) ? 0 : it.unreadVisible), 0);
+/**
+ * @param {Client} client
+ * @param {Conversation[]} conversations
+ * @param {ExpireAt} expireAt
+ */
+function badgeOf(client, conversations, expireAt) {
+  return conversations.reduce((sum, it) => sum + (isMuted(client, it, expireAt) ? 0 : it.unreadVisible), 0);
 }
 
-function isMuted(/** @type {Conversation} */ { kept }, /** @type {ExpireAt} */ expireAt) {
-  if (kept.muted_until_ms <= Date.now()) return false;
-  expireAt(kept.muted_until_ms);
+/**
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {ExpireAt} expireAt
+ */
+function isMuted({ clock }, conversation, expireAt) {
+  if (!conversation.isMutedAt(clock.now())) return false;
+  expireAt(clock.onDevice(conversation.kept.muted_until_ms));
   return true;
 }
 
@@ -128,7 +139,7 @@ function headOf(client, conversation, expireAt) {
     ...titlesOf(client, conversation),
     avatarUrl: settings.picture_url || peer?.avatar_url,
     type: settings.type,
-    isMuted: isMuted(conversation, expireAt),
+    isMuted: isMuted(client, conversation, expireAt),
     isPinned: kept.pinned,
     isArchived: kept.archived,
   };

@@ -72,7 +72,7 @@ export function messagesView(
     const isLoading = isMissing && (loadingOlder || client.state !== "offline");
     const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;
     return {
-      items: unreadable === "folded" ? foldUnreadable(shown, expireAt) : shown,
+      items: unreadable === "folded" ? foldUnreadable(shown, client.clock, expireAt) : shown,
       isLoading,
       // A former member has only what is on the device.
       hasOlder: conversation.hasOlder && (isMember || !hasFailed),

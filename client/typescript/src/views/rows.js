@@ -184,14 +184,15 @@ export function foldLines(all, me) {
 /**
  * Makes one row of consecutive messages whose keys are missing. The row appears under the date of the newest one.
  * @param {Row[]} all
+ * @param {import("../client/client.js").Client["clock"]} clock
  * @param {import("./view.js").ExpireAt} expireAt
  */
-export function foldUnreadable(all, expireAt) {
+export function foldUnreadable(all, clock, expireAt) {
   /** @type {Row[]} */
   const rows = [];
   const isRun = (/** @type {Row | undefined} */ row) => row?.type === "message" && row.unreadable !== undefined;
   for (const row of all) {
-    if (row.type !== "message" || !isFolded(row, expireAt)) {
+    if (row.type !== "message" || !isFolded(row, clock, expireAt)) {
       rows.push(row.type === "message" && isRun(rows.at(-1)) ? { ...row, startsGroup: true } : row);
       continue;
     }
@@ -210,13 +211,19 @@ export function foldUnreadable(all, expireAt) {
   return rows;
 }
 
-/** A message keeps its own row if that leads to a thread, has a failure, or says who else cannot read it. */
-function isFolded(/** @type {MessageRow} */ row, /** @type {import("./view.js").ExpireAt} */ expireAt) {
+/**
+ * A message keeps its own row if that leads to a thread, has a failure, or says who else cannot read it.
+ * @param {MessageRow} row
+ * @param {import("../client/client.js").Client["clock"]} clock
+ * @param {import("./view.js").ExpireAt} expireAt
+ */
+function isFolded(row, clock, expireAt) {
   const { decryptState, isDeleted, isBlocked, replyCount, failures, atMs } = row;
   if (decryptState !== "key_missing" || isDeleted || isBlocked || replyCount > 0 || failures.length > 0) return false;
   if (row.unreadableBy) return false;
-  if (Date.now() >= atMs + KEY_WAIT_MS) return true;
-  expireAt(atMs + KEY_WAIT_MS);
+  const foldsAtMs = clock.onDevice(atMs + KEY_WAIT_MS);
+  if (Date.now() >= foldsAtMs) return true;
+  expireAt(foldsAtMs);
   return false;
 }
 

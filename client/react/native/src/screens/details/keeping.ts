@@ -20,7 +20,7 @@ export function useKeeping() {
     const times = MUTE_SECONDS.map((seconds) => ({
       id: String(seconds),
       label: seconds === Infinity ? t.muteAlways : t.format.duration(seconds),
-      run: () => keep({ muted_until_ms: mutedUntilMs(seconds) }),
+      run: () => keep({ muted_until_ms: mutedUntilMs(seconds, client) }),
     }));
     return {
       pin: entry(isPinned ? "unpin" : "pin", "pin", () => keep({ pinned: !isPinned })),
