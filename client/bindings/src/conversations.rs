@@ -64,7 +64,8 @@ impl TertuliaClient {
         Ok(self.0.clear_history(id(&conversation_id)?)?)
     }
 
-    /// The number for the app's icon: the sum of `unread_visible` over the conversations that are not muted.
+    /// The number for the app's icon: the sum of `unread_visible` over the conversations that are neither muted nor
+    /// hidden.
     pub fn badge(&self) -> Fallible<u64> {
         Ok(self.0.badge()?)
     }

@@ -37,7 +37,8 @@ pub fn keep_preview(connection: &Connection, row: &ConversationRow) -> rusqlite:
 }
 
 impl Reads<'_> {
-    /// The unread messages that still exist, in the conversations that are not muted at this time.
+    /// The unread messages that still exist, in the conversations that are neither hidden nor muted at this time of
+    /// the server.
     ///
     /// # Errors
     /// If the database fails.
@@ -46,7 +47,7 @@ impl Reads<'_> {
         let mut badge = 0;
         for row in statement.query_map([], summary)? {
             let mut row = row?;
-            if row.kept.muted_until_ms <= now_ms {
+            if row.kept.muted_until_ms <= now_ms && !row.kept.is_hidden_at(row.last_seq.max(row.held_seq)) {
                 self.count_unread(&mut row)?;
                 badge += row.unread_visible;
             }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Client } from "../src/index.js";
-import { conversationView, listView, lookUpView } from "../src/views/index.js";
+import { conversationView, listView, lookUpView, unreadView } from "../src/views/index.js";
 import { DIRECT, directEvent, directRow, ok, profiles, refusal, stage } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME, row } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
@@ -204,4 +204,13 @@ test("a new device previews a group event that follows the last message, as othe
   setRows(row({ last_seq: 2, last_event_id: id, preview: { ...COUNTS, last_message } }));
   const client = await connect(await open());
   await until("the line", () => rowsOf(client)[0]?.preview.event.id === id);
+});
+
+test("a hidden chat counts in no view of the badge", async (t) => {
+  const { open, connect, setRows } = await stage(t);
+  const kept = { version: 1, hidden_seq: 1, archived: true };
+  setRows(directRow({ unread: 1, kept, preview: { ...COUNTS, unread_visible: 1, last_message: directEvent(1) } }));
+  const client = await connect(await open());
+  await until("the row", () => client.conversation(DIRECT)?.unreadVisible === 1);
+  assert.deepEqual([listView(client).getSnapshot().archivedUnread, unreadView(client).getSnapshot()], [0, 0]);
 });

@@ -106,7 +106,8 @@ impl Client {
         self.read(|reads| reads.unread())
     }
 
-    /// Returns the number for the app's icon: the sum of `unread_visible` over the conversations that are not muted.
+    /// Returns the number for the app's icon: the sum of `unread_visible` over the conversations that are neither muted
+    /// nor hidden.
     ///
     /// # Errors
     /// If the database cannot be read.

@@ -15,6 +15,7 @@ use tertulia_wire::client::{
 use crate::server::{ANA, GROUP, ME, Response, Server, direct, error, event_id, list, merged, seq_of, text};
 
 const STEP_MS: u64 = 5_000;
+const SERVER_TIME_MS: i64 = 1_000_000;
 
 pub struct Player {
     engine: Engine,
@@ -92,6 +93,9 @@ impl Player {
         }
         for receipt in list(&step["receipts"]) {
             self.receive(&json!({ "type": "dm:receipt", "data": merged(json!({ "conversation_id": id }), receipt) }));
+        }
+        if let Some(kept) = step.get("kept") {
+            self.receive(&json!({ "type": "conversation:kept", "data": { "conversation_id": id, "kept": kept } }));
         }
         if step["resync"] == true {
             self.receive(&json!({ "type": "resync", "data": { "reason": "overflow" } }));
@@ -292,6 +296,7 @@ impl Player {
             "data": messages.iter().map(data).collect::<Vec<_>>(),
             "forwarders": Vec::from_iter(messages.iter().map(|it| it.content.forwarded_from.map(|from| from.sender_id))),
             "unread": reads.unread().unwrap(),
+            "badge": reads.badge(SERVER_TIME_MS).unwrap(),
             "waiting": reads.waiting().unwrap(),
             "failed": reads.failed().unwrap().into_iter().map(|it| it.code).collect::<Vec<_>>(),
             "name": summary.as_ref().map(|it| &it.title),

@@ -114,7 +114,7 @@ export class Client extends ClientBase {
     preview(conversation: Conversation): import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
-    /** Unread messages without muted conversations, and without those that were deleted or have expired. */
+    /** Unread messages without muted or hidden conversations, and without those that were deleted or have expired. */
     get badge(): number;
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;

@@ -30,7 +30,7 @@ export function listView(client: Client, { archived, type, windowed }?: {
  */
 export function conversationView(client: Client, id: string): import("./view.js").View<ConversationInfo | null>;
 /**
- * The unread messages of one conversation, or of all that are not muted.
+ * The unread messages of one conversation, or of all that are neither muted nor hidden.
  * @param {Client} client
  * @param {string} [id]
  * @param {{ type?: string }} [options] without `id`, only conversations of this type count

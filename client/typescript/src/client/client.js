@@ -240,7 +240,7 @@ export class Client extends ClientBase {
     return this.#core.inbox.isComplete ? this.#core.conversations.unread : this.#core.inbox.unreadTotal;
   }
 
-  /** Unread messages without muted conversations, and without those that were deleted or have expired. */
+  /** Unread messages without muted or hidden conversations, and without those that were deleted or have expired. */
   get badge() {
     return this.#core.conversations.badgeAt(this.clock.now());
   }

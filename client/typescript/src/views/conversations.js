@@ -70,7 +70,7 @@ export function conversationView(client, id) {
 }
 
 /**
- * The unread messages of one conversation, or of all that are not muted.
+ * The unread messages of one conversation, or of all that are neither muted nor hidden.
  * @param {Client} client
  * @param {string} [id]
  * @param {{ type?: string }} [options] without `id`, only conversations of this type count
@@ -96,7 +96,10 @@ export const hasType = (/** @type {Conversation} */ { settings }, /** @type {str
  * @param {ExpireAt} expireAt
  */
 function badgeOf(client, conversations, expireAt) {
-  return conversations.reduce((sum, it) => sum + (isMuted(client, it, expireAt) ? 0 : it.unreadVisible), 0);
+  return conversations.reduce(
+    (sum, it) => sum + (it.isHidden || isMuted(client, it, expireAt) ? 0 : it.unreadVisible),
+    0,
+  );
 }
 
 /**

@@ -156,6 +156,7 @@ export class Player {
     for (const event of [...stored, ...written]) server.store(id, event);
     for (const event of [...written, ...pushed]) this.#receive(server.push(id, event));
     for (const receipt of receipts) this.#receive({ type: "dm:receipt", data: { conversation_id: id, ...receipt } });
+    if (step.kept) this.#receive({ type: "conversation:kept", data: { conversation_id: id, kept: step.kept } });
     if (step.resync) this.#receive({ type: "resync", data: { reason: "overflow" } });
     if (step.closes) this.#close(step.closes);
     if (step.network === undefined) return;
@@ -208,6 +209,7 @@ export class Player {
       data: messages.map((it) => ({ custom: it.custom ?? null, app_data: it.appData ?? null })),
       forwarders: messages.map((it) => it.event?.forwarded_from?.sender_id ?? null),
       unread: client.unreadTotal,
+      badge: client.badge,
       waiting: client.unsent.filter((it) => it.state === "pending").length,
       failed: client.unsent.filter((it) => it.state === "failed").map((it) => it.reason.code),
       name: conversation?.name,
