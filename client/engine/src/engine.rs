@@ -50,6 +50,8 @@ pub(crate) enum InFlight {
     Sync,
     /// The newest rows, before a sync from the beginning.
     TopRows,
+    /// The previews that the rows of these conversations lacked.
+    Recount(Vec<ConversationId>),
     History(ConversationId, Query),
     /// The new events of each of these conversations.
     HistoryBatch(Vec<ConversationId>),
@@ -189,6 +191,7 @@ impl Engine {
         let waits = if self.link.is_online() {
             [
                 self.inbox.due_at(),
+                self.inbox.recount_due_at(),
                 self.repair.due_at(),
                 self.outbox.due_at(),
                 self.marks.due_at(),
@@ -197,7 +200,7 @@ impl Engine {
                 self.streams.due_at(),
             ]
         } else {
-            [None; 7]
+            [None; 8]
         };
         waits.into_iter().chain([self.link.due_at()]).flatten().min()
     }
@@ -308,6 +311,7 @@ impl Engine {
             InFlight::Renewal(token) => self.renewed(token, &reply, step),
             InFlight::Sync => self.synced(reply, step),
             InFlight::TopRows => self.on_top_rows(reply, step),
+            InFlight::Recount(conversations) => self.recounted(&conversations, reply, step),
             InFlight::History(conversation, query) => self.fetched(conversation, query, reply, step),
             InFlight::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),
             InFlight::Outbox(order) => self.on_outbox_reply(order, reply, step),

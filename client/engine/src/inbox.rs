@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 use tertulia_shard_map::{ConversationId, Rev};
 use tertulia_wire::{
     client::{Command, ConversationRow, ErrorReply, Event, PreviewQuery, Receipt, Reply, ResyncReason, SyncQuery},
-    limits::{PREVIEWS_DEFAULT, SYNC_PAGE_MAX},
+    limits::{HISTORY_PAGE_DEFAULT, PREVIEWS_DEFAULT, SYNC_PAGE_MAX},
 };
 
 use crate::{
@@ -25,6 +25,10 @@ const OWNER_CHANGED_MS: u64 = 2_000;
 /// How often a page's size is halved at most.
 const HALVINGS_MAX: u32 = 5;
 const EARLY_RECEIPTS_MAX: usize = 200;
+/// The most requests in a row for previews that the server keeps leaving out.
+const RECOUNT_ATTEMPTS_MAX: u32 = 12;
+const RECOUNT_FIRST_MS: u64 = 500;
+const RECOUNT_MAX_MS: u64 = 60_000;
 
 /// The progress of loading the newest conversations first. A full sync returns them last, so it starts only after the
 /// top of the list has been loaded.
@@ -53,6 +57,10 @@ pub struct Inbox {
     row_attempt: u32,
     /// The newest receipts of unknown conversations. A row that is on its way may be older than they are.
     early_receipts: VecDeque<Receipt>,
+    /// Conversations whose unread count needs a preview that the server has left out.
+    uncounted: BTreeSet<ConversationId>,
+    recount_at: Option<Moment>,
+    recount_attempt: u32,
     /// See [`Loaded::rereads`].
     rereads: bool,
 }
@@ -71,6 +79,9 @@ impl Inbox {
             rowless: BTreeSet::new(),
             row_attempt: 0,
             early_receipts: VecDeque::new(),
+            uncounted: BTreeSet::new(),
+            recount_at: None,
+            recount_attempt: 0,
         }
     }
 
@@ -89,6 +100,33 @@ impl Inbox {
 
     pub const fn due_at(&self) -> Option<Moment> {
         if self.is_in_flight || !matches!(self.top, TopOfList::Done) { None } else { self.due }
+    }
+
+    /// A recount never overlaps a sync, so that an older row cannot replace a newer one.
+    pub fn recount_due_at(&self) -> Option<Moment> {
+        self.recount_at.filter(|_| self.is_settled())
+    }
+
+    /// Takes note of rows that were requested with previews. The newest page of history counts a few unread messages.
+    fn note_uncounted(&mut self, rows: &[ConversationRow]) {
+        for row in rows {
+            let is_long = row.last_seq.get().saturating_sub(row.read_seq.get()) > u64::from(HISTORY_PAGE_DEFAULT);
+            if row.preview.is_none() && row.left_seq.is_none() && row.unread > 0 && is_long {
+                self.uncounted.insert(row.conversation_id);
+            } else {
+                self.uncounted.remove(&row.conversation_id);
+            }
+        }
+    }
+
+    fn schedule_recount(&mut self, now: Moment, rng: &mut Rng) {
+        if self.uncounted.is_empty() || self.recount_attempt >= RECOUNT_ATTEMPTS_MAX {
+            (self.recount_at, self.recount_attempt) = (None, 0);
+        } else {
+            let wait = RECOUNT_FIRST_MS + rng.backoff(RECOUNT_FIRST_MS, RECOUNT_MAX_MS, self.recount_attempt);
+            self.recount_attempt += 1;
+            self.recount_at = Some(now + wait);
+        }
     }
 
     pub fn rev_for_hello(&self) -> Option<Rev> {
@@ -167,6 +205,26 @@ impl Engine {
                 SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX >> self.inbox.lost_pages), previews };
             self.send_command(Command::Sync(query), InFlight::Sync, step);
         }
+        if self.inbox.recount_due_at().is_some_and(|due| due <= step.now) {
+            self.inbox.is_in_flight = true;
+            let ids: Vec<_> = self.inbox.uncounted.iter().copied().take(PREVIEWS_DEFAULT as usize).collect();
+            self.send_command(Command::Previews(PreviewQuery::of(ids.clone())), InFlight::Recount(ids), step);
+        }
+    }
+
+    pub(crate) fn recounted(&mut self, asked: &[ConversationId], reply: Reply, step: &mut Step<'_>) {
+        self.inbox.is_in_flight = false;
+        if let Reply::PreviewPage(page) = reply {
+            let before = self.inbox.uncounted.len();
+            // A complete page leaves out only conversations that the user no longer has.
+            self.inbox.uncounted.retain(|id| page.has_more || !asked.contains(id));
+            self.inbox.note_uncounted(&page.conversations);
+            if self.inbox.uncounted.len() < before {
+                self.inbox.recount_attempt = 0;
+            }
+            self.take_previewed_rows(page.conversations, step);
+        }
+        self.inbox.schedule_recount(step.now, &mut self.rng);
     }
 
     fn load_top_of_list(&mut self, step: &mut Step<'_>) {
@@ -186,12 +244,15 @@ impl Engine {
     /// A refusal is not retried, because the sync brings these rows too.
     pub(crate) fn on_top_rows(&mut self, reply: Reply, step: &mut Step<'_>) {
         self.inbox.top = TopOfList::AwaitingNamesAndMessages;
-        if let Reply::PreviewPage(mut page) = reply {
-            // The previews' messages are shortened, so they must not be stored as history.
-            let previews = page.conversations.iter_mut().filter_map(|row| row.preview.as_mut());
-            previews.for_each(|preview| preview.last_message = None);
-            self.take_rows(page.conversations, self.inbox.rev, step);
+        if let Reply::PreviewPage(page) = reply {
+            self.take_previewed_rows(page.conversations, step);
         }
+    }
+
+    fn take_previewed_rows(&mut self, mut rows: Vec<ConversationRow>, step: &mut Step<'_>) {
+        // The previews' messages are shortened, so they must not be stored as history.
+        rows.iter_mut().filter_map(|row| row.preview.as_mut()).for_each(|preview| preview.last_message = None);
+        self.take_rows(rows, self.inbox.rev, step);
     }
 
     pub(crate) fn synced(&mut self, reply: Reply, step: &mut Step<'_>) {
@@ -212,6 +273,9 @@ impl Engine {
             self.refresh.forget();
             step.changes.push(Change::Rereading);
         }
+        if !self.inbox.is_current {
+            self.inbox.note_uncounted(&page.conversations);
+        }
         self.take_rows(page.conversations, page.rev, step);
         if page.has_more {
             self.inbox.sync_at(step.now);
@@ -219,6 +283,7 @@ impl Engine {
             (self.inbox.is_current, self.inbox.lost_pages) = (true, 0);
             self.drop_unconfirmed_windows(step);
             self.inbox.wait_for_rows(step.now, &mut self.rng);
+            self.inbox.schedule_recount(step.now, &mut self.rng);
         }
     }
 

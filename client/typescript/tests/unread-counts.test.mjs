@@ -11,24 +11,27 @@ import { until } from "./support/server.mjs";
  * A connected client, whose one conversation has these events. Its row is from when only the first `unread` events had
  * arrived.
  */
-async function clientWith(t, events, unread, preview) {
-  const { answers, connect, open, push, setRows } = await stage(t);
+async function clientWith(t, events, unread, preview, options) {
+  const { server, answers, connect, open, push, setRows } = await stage(t);
   const last = events[unread - 1];
-  setRows(
-    directRow({
-      last_seq: last.seq,
-      last_event_id: last.id,
-      last_message_no: last.message_no,
-      unread: last.message_no,
-      preview,
-    }),
-  );
+  const row = directRow({
+    last_seq: last.seq,
+    last_event_id: last.id,
+    last_message_no: last.message_no,
+    unread: last.message_no,
+    preview,
+  });
+  setRows(row);
+  /** What the next requests for the row's preview get. */
+  const previews = [];
+  answers["conversation:previews"] = ({ conversation_ids: ids }) =>
+    ok({ conversations: [{ ...row, preview: ids ? previews.shift() : preview }], has_more: false });
   answers.history = ({ after_seq = 0, before_seq = Infinity, limit }) => {
     const page = events.filter(({ seq }) => seq > after_seq && seq < before_seq).slice(-limit);
     return ok({ conversation_id: DIRECT, events: page, has_more: page[0].seq > 1, last_seq: events.length });
   };
-  const client = await connect(await open());
-  return { client, push: (type, data) => push(client, type, data) };
+  const client = await connect(await open(options));
+  return { server, client, connect, previews, push: (type, data) => push(client, type, data) };
 }
 
 const previewOf = (last_message, unread_visible) => ({ last_message, unread_visible, unread_mentions: 0 });
@@ -56,6 +59,15 @@ test("a row without a preview is counted from all its unread messages", async (t
   const { client } = await clientWith(t, events, 20, undefined);
   await until("a badge of 19", () => client.badge === 19);
 });
+
+for (const mode of [true, "onScreen"]) {
+  test(`a row whose preview was left out is asked for until it has one, with previews: ${mode}`, async (t) => {
+    const events = Array.from({ length: 60 }, (_, index) => (index < 5 ? deleted : directEvent)(index + 1));
+    const { client, previews } = await clientWith(t, events, 60, undefined, { previews: mode });
+    previews.push(undefined, previewOf(events[59], 55));
+    await until("a badge of 55", () => client.badge === 55);
+  });
+}
 
 test("a read receipt of the user's other device counts even if it arrives before the conversation's row", async (t) => {
   const { answers, connect, open, push, setRows } = await stage(t);

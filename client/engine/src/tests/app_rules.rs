@@ -125,6 +125,27 @@ fn is_previews(command: &Command) -> bool {
     matches!(command, Command::Previews(_))
 }
 
+#[test]
+fn a_preview_that_was_left_out_is_requested_until_it_arrives() {
+    let mut rig = online(loaded(), 5);
+    let bare = row(conversation(), 60, 60);
+    sync(&mut rig, vec![bare.clone()], false);
+    let counted = ConversationPreview { unread_visible: 55, ..ConversationPreview::default() };
+    for preview in [None, Some(Box::new(counted))] {
+        assert!(!asks(&rig, is_previews));
+        rig.now = rig.engine.inbox.recount_due_at().expect("a recount is due");
+        rig.take(Input::Tick);
+        let rows = vec![ConversationRow { preview, ..bare.clone() }];
+        answer(&mut rig, is_previews, Reply::PreviewPage(PreviewPage::new(rows, false)));
+    }
+    assert!(
+        rig.changes
+            .iter()
+            .any(|it| matches!(it, Change::Rows { rows, .. } if rows.iter().any(|row| row.preview.is_some())))
+    );
+    assert_eq!(rig.engine.inbox.recount_due_at(), None);
+}
+
 fn is_sync_from_the_beginning(command: &Command) -> bool {
     matches!(command, Command::Sync(query) if query.rev == Rev::ZERO)
 }

@@ -54,10 +54,6 @@ export type IntakeParts = {
      */
     took: (event: Event) => void;
     committed: (item: import("./outbox.js").Outgoing, event: Event) => void;
-    /**
-     * whether previews come apart from `sync`
-     */
-    fetchesPreviews?: (() => boolean) | undefined;
     shown: () => Conversation | null;
     touched: (conversation: Conversation) => void;
 };

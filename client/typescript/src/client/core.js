@@ -133,6 +133,7 @@ export class Core {
         if (state !== "online") this.clock.setSynced(false);
         if (state !== "online") this.sender.release();
         if (state !== "online") this.presence.begin();
+        if (state !== "online") this.previews.disconnected();
         if (state !== "connecting") this.names.isUnreachable = state === "offline";
         this.emitter.emit("connection", state);
         this.changed();
@@ -285,7 +286,6 @@ export class Core {
       took: (event) => took(this, event),
       committed: (item, event) => this.#noteLeftOut(item, event),
       unfollowed: (conversation) => this.dropRow(conversation),
-      fetchesPreviews: () => this.screen.isActive,
       shown: () => this.shown,
       touched,
     });
@@ -539,6 +539,7 @@ export class Core {
     this.names.welcomed();
     this.keeper.flush();
     this.settings.load();
+    if (!this.inbox.isSyncing) this.previews.recount();
     this.changed();
     return null;
   }
@@ -563,6 +564,7 @@ export class Core {
     this.keeper.flush();
     this.settings.load();
     this.history.preview(this.list());
+    this.previews.recount();
     this.watchPresence();
     this.screen.update();
     this.changed();

@@ -32,7 +32,6 @@ import { report } from "./patience.js";
  * @property {(conversation: Conversation) => void} unfollowed
  * @property {(event: Event) => void} took handles it as a push
  * @property {(item: import("./outbox.js").Outgoing, event: Event) => void} committed
- * @property {() => boolean} [fetchesPreviews] whether previews come apart from `sync`
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
  */
@@ -83,7 +82,7 @@ export class Intake {
     const { summary } = conversation;
     conversation.applyRow(row);
     // It is shown until its successor has been fetched.
-    if (!row.preview && summary && this.#parts.fetchesPreviews?.() && outlasts(summary, row)) conversation.summary = summary;
+    if (!row.preview && summary && outlasts(summary, row)) conversation.summary = summary;
     const newest = row.preview?.last_message;
     names.prefetch(row.peer_id);
     names.prefetch(newest?.sender_id);

@@ -1,5 +1,7 @@
 // Fetches the previews that rows from `sync` lack, with `previews: "onScreen"`. A row that is not on screen gets one
 // only if the badge, its settings or its position in the list depend on the preview, or if its preview is outdated.
+//
+// In either mode, it asks again for a preview that the server has left out, if an unread count depends on it.
 
 import { PageSize } from "./page-size.js";
 import { patiently, report } from "./patience.js";
@@ -9,8 +11,18 @@ import { patiently, report } from "./patience.js";
 
 /** Previews per request: about a screenful, and about what fits in one reply. */
 const PAGE = 20;
+/** The pause before counts are asked for again. It doubles, and is up to twice as long by chance. */
+const RECOUNT_FIRST_MS = 500;
+const RECOUNT_MAX_MS = 60_000;
 
 const positionOf = (/** @type {Conversation} */ { log, readSeq }) => `${readSeq}-${log.knownSeq}`;
+
+/** Whether the summary and the loaded events together cover all unread messages. */
+function isCounted(/** @type {Conversation} */ { log, readSeq, summary, unread }) {
+  // The summary has counted the unread messages up to this `seq`.
+  const countedSeq = summary?.readSeq === readSeq ? Math.max(readSeq, summary.lastSeq) : readSeq;
+  return unread === 0 || countedSeq >= log.knownSeq || (log.last !== null && log.firstSeq <= countedSeq + 1);
+}
 
 export class Previews {
   #core;
@@ -20,6 +32,9 @@ export class Previews {
   #answered = new WeakMap();
   #isLoading = false;
   #size;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #recountTimer;
+  #isRecounting = false;
 
   /** @param {import("./core.js").Core} core */
   constructor(core) {
@@ -32,8 +47,8 @@ export class Previews {
   }
 
   /**
-   * Whether a conversation's preview still has to be fetched. If the server's reply had none, it is not requested
-   * again, and the client fetches the conversation's events instead.
+   * Whether a conversation's preview still has to be fetched. If the server's reply had none, the client fetches
+   * the conversation's events instead, and only `recount` asks again.
    */
   isPending(/** @type {Conversation} */ conversation) {
     const { exists, goneSeq, isMember, log } = conversation;
@@ -42,12 +57,8 @@ export class Previews {
   }
 
   #isLacking(/** @type {Conversation} */ conversation) {
-    const { hasStaleSettings, log, readSeq, summary, unread } = conversation;
-    if (hasStaleSettings && !summary) return true;
-    // The summary has counted the unread messages up to this `seq`.
-    const countedSeq = summary?.readSeq === readSeq ? Math.max(readSeq, summary.lastSeq) : readSeq;
-    const isCounted = countedSeq >= log.knownSeq || (log.last !== null && log.firstSeq <= countedSeq + 1);
-    if (unread > 0 && !isCounted) return true;
+    const { hasStaleSettings, log, summary } = conversation;
+    if ((hasStaleSettings && !summary) || !isCounted(conversation)) return true;
     // A conversation with loaded or stored events needs no preview: `History` keeps those events current.
     if (log.last || this.#core.archive?.continues(conversation)) return false;
     if (summary) return summary.lastSeq < log.knownSeq;
@@ -76,8 +87,35 @@ export class Previews {
       answered.forEach((it, index) => this.#answered.set(it, positions[index]));
       history.preview(answered);
       settings.load();
+      this.recount();
     }
     this.#isLoading = false;
+  }
+
+  /** Fetches the previews of conversations whose counts are in doubt, after a pause, until there are none. */
+  recount(attempt = 0) {
+    const isDue = this.#core.connection.isOnline && this.#inDoubt().length > 0;
+    if (!isDue || this.#isRecounting || this.#recountTimer !== undefined) return;
+    const pauseMs = Math.min(RECOUNT_MAX_MS, RECOUNT_FIRST_MS * 2 ** attempt) * (1 + Math.random());
+    this.#recountTimer = setTimeout(async () => {
+      this.#recountTimer = undefined;
+      this.#isRecounting = true;
+      let isAnswered = true;
+      for (const ids = this.#inDoubt().map((it) => it.id); isAnswered && ids.length > 0;) {
+        isAnswered = Boolean(await this.#fetch({ conversation_ids: ids.splice(0, this.#size.of(PAGE)) }));
+      }
+      this.#isRecounting = false;
+      if (isAnswered) this.recount(attempt + 1);
+    }, pauseMs);
+  }
+
+  disconnected() {
+    clearTimeout(this.#recountTimer);
+    this.#recountTimer = undefined;
+  }
+
+  #inDoubt() {
+    return this.#core.conversations.all.filter((it) => it.exists && !isCounted(it) && !this.isPending(it));
   }
 
   #next() {
