@@ -15,8 +15,7 @@ import { ANA, MEI, OMAR, World } from "./support/world.mjs";
 async function begin(t) {
   const [world, entries] = [await World.start(), new Map()];
   t.after(() => world.stop());
-  const open = (options) =>
-    world.server.client(t, ANA, { previews: true, storage: memoryStorage(entries), ...options });
+  const open = (options) => world.server.client(t, ANA, { storage: memoryStorage(entries), ...options });
   const connect = async (options) => {
     const client = await open(options);
     client.start();

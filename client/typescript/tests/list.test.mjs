@@ -42,7 +42,7 @@ for (const previews of [true, false]) {
     const { open, connect, setRows, answers, push } = await stage(t);
     setRows(directRow({ ...EMPTY, preview: previews ? { ...COUNTS, hidden_until_message: true } : undefined }));
     answers["conversation:get"] = () => ok({ settings: { seq: 1, hidden_until_message: true } });
-    const client = await open({ previews });
+    const client = await open();
     const counts = new Set();
     const unsubscribe = client.on("change", () => counts.add(rowsOf(client).length));
     await connect(client);

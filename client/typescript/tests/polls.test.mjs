@@ -323,7 +323,7 @@ test("a poll is read again when a vote was erased while the device was offline",
   const log = server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
   const resultOf = (count) => ({ reactions: [{ emoji: "1. Pizza", count, mine: false }], poll: { voters: count } });
   const poll = server.commit(log, ANA, plain(lunch(false)));
-  const client = await connect(await open({ previews: false }));
+  const client = await connect(await open());
   const held = () => client.conversation(CONVERSATION)?.log.find(poll.id);
   await until("the poll", held);
   await client.stop();

@@ -35,7 +35,7 @@ async function opened(t, messages, { settingsSeq } = {}) {
   const { server } = world;
   const write = (fields) => server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fields });
   const events = messages.map(write);
-  const client = await world.connect(await world.open({ previews: false }));
+  const client = await world.connect(await world.open());
   const conversation = client.direct(ANA);
   await until("the row", () => conversation.unread === events.length);
   if (settingsSeq) conversation.applySettings({ seq: settingsSeq });
@@ -125,7 +125,7 @@ test("timers use the server's clock, also after a restart or when the device's c
   server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...fromSending });
   let aheadMs = 2 * HOUR_MS;
   t.mock.method(Date, "now", () => realNow() + aheadMs);
-  const first = await connect(await open({ previews: false }));
+  const first = await connect(await open());
   await until("the message", () => first.direct(ANA).log.last);
   await first.stop();
 
@@ -143,7 +143,7 @@ test("a clock that is set ahead during a connection expires nothing", async (t) 
   const { server, open, connect } = await stage(t, { now_ms: realNow() });
   const timer = { after_s: 3_600, from: "sending" };
   server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", timer });
-  const client = await connect(await open({ previews: false }));
+  const client = await connect(await open());
   await until("the message", () => client.direct(ANA).log.last);
   const states = [];
   client.on("connection", (state) => states.push(state));
@@ -159,7 +159,7 @@ test("a timer that has started on another device is not lengthened by being offl
   const realNow = Date.now;
   const { server, open, connect, setRows } = await stage(t, { now_ms: realNow() });
   const sent = server.commit(server.conversation(DIRECT, [ANA, ME]), ANA, { content: "hello", ...TIMER });
-  const first = await connect(await open({ previews: false }));
+  const first = await connect(await open());
   await until("the message", () => first.direct(ANA).log.last?.waits_for_reading && first.isCaughtUp);
   await first.stop();
 
@@ -167,7 +167,7 @@ test("a timer that has started on another device is not lengthened by being offl
   server.welcome.now_ms = Date.now();
   const read = { last_seq: 1, last_event_id: sent.id, read_seq: 1, unread: 0 };
   setRows(row({ conversation_id: DIRECT, kind: "direct", peer_id: ANA, ...read }));
-  const client = await connect(await open({ previews: false }));
+  const client = await connect(await open());
   await until("the row", () => client.direct(ANA).unread === 0);
   assert.equal(client.direct(ANA).log.last.content, undefined);
 });
@@ -185,10 +185,10 @@ test("an unreadable message that was sent again does not hold back the read mark
 test("a restart sends no mark for what another device has read", async (t) => {
   const { connect, open, server, setRows } = await stage(t);
   setRows(row({ last_seq: 2, read_seq: 2, unread: 0 }));
-  const first = await connect(await open({ previews: false }));
+  const first = await connect(await open());
   await until("the row", () => first.list().length > 0);
   await first.stop();
-  const client = await connect(await open({ previews: false }));
+  const client = await connect(await open());
   await client.background();
   assert.deepEqual(server.heardOf("dm:read"), []);
 });
@@ -201,7 +201,7 @@ test("a group's read receipts are fetched again when the group is reopened", asy
   answers.history = () => ok({ events: [own], last_seq: 2, has_more: false });
   answers["conversation:get"] = () => ok({ members: 2, role: "member" });
   answers["conversation:members"] = () => ok({ members: [bruno], has_more: false });
-  const client = await connect(await open({ previews: false }));
+  const client = await connect(await open());
   await until("the group", () => client.list().length > 0);
   const [group] = client.list();
   client.show(group);
@@ -236,7 +236,7 @@ test("a read mark past unreadable messages waits for their report, also in a wri
 
   await client.stop();
   const before = heard("conversation:keep").length;
-  await connect(await open({ previews: false }));
+  await connect(await open());
   await until("further attempts", () => heard("conversation:keep").length > before + 2);
   assert.deepEqual(heard("dm:read"), []);
   answer();

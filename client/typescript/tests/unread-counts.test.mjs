@@ -69,6 +69,14 @@ for (const mode of [true, "onScreen"]) {
   });
 }
 
+test("the client asks for previews unless they are only for rows on screen", async (t) => {
+  for (const previews of [undefined, false, true, "onScreen"]) {
+    const { server } = await clientWith(t, [directEvent(1)], 1, previewOf(directEvent(1), 1), { previews });
+    await until("a sync", () => server.heardOf("sync").length > 0);
+    assert.equal(server.heardOf("sync")[0].data.previews === true, previews !== "onScreen");
+  }
+});
+
 test("a read receipt of the user's other device counts even if it arrives before the conversation's row", async (t) => {
   const { answers, connect, open, push, setRows } = await stage(t);
   const client = await connect(await open());

@@ -249,7 +249,7 @@ export class TertuliaElement extends Base {
   }
 
   /**
-   * The unread messages of all conversations that are not muted, or of the badge's `conversation-id`.
+   * The unread messages of all conversations that are neither muted nor hidden, or of the badge's `conversation-id`.
    * @returns {number}
    */
   get count() {

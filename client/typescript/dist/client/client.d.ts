@@ -129,7 +129,7 @@ export class Client extends ClientBase {
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
     show(conversation: Conversation | null): void;
     get shown(): import("../model/conversation.js").Conversation | null;
-    /** With `previews`: fetches all settings of a conversation that is not shown, and keeps them current. */
+    /** Fetches all settings of a conversation that is not shown, and keeps them current. */
     watchSettings(conversation: Conversation): void;
     /** Fetches `conversation.members` of a group that is not shown. */
     loadMembers(conversation: Conversation): Promise<void>;

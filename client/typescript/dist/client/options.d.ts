@@ -16,9 +16,8 @@
  * @property {KeyValueStorage | AsyncStorageLike} [storage] keeps the outbox, and the cache. If left out, a web page keeps
  *   the outbox in `localStorage`, and everything else is in memory
  * @property {KeyValueStorage | AsyncStorageLike | null} [cache] another place for rows and windows; `null` for none
- * @property {boolean | "onScreen"} [previews] the list comes with its last messages and counts; events and full settings are
- *   fetched when a conversation is shown. With `"onScreen"`, the newest rows come first, and only rows on screen get their
- *   last message, presence and fresh profiles: see `client.screen`
+ * @property {boolean | "onScreen"} [previews] with `"onScreen"`, the newest rows come first, and only rows on screen get their
+ *   last message, presence and fresh profiles: see `client.screen`. With any other value, all rows do
  * @property {import("../environment.js").WebSocketClass} [WebSocket] in place of the global one
  * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
@@ -147,9 +146,8 @@ export type ClientOptions = {
      */
     cache?: import("../storage/storage.js").KeyValueStorage | import("../storage/storage.js").AsyncStorageLike | null | undefined;
     /**
-     * the list comes with its last messages and counts; events and full settings are
-     * fetched when a conversation is shown. With `"onScreen"`, the newest rows come first, and only rows on screen get their
-     * last message, presence and fresh profiles: see `client.screen`
+     * with `"onScreen"`, the newest rows come first, and only rows on screen get their
+     * last message, presence and fresh profiles: see `client.screen`. With any other value, all rows do
      */
     previews?: boolean | "onScreen" | undefined;
     /**

@@ -296,7 +296,7 @@ export class Client extends ClientBase {
     return this.#core.shown;
   }
 
-  /** With `previews`: fetches all settings of a conversation that is not shown, and keeps them current. */
+  /** Fetches all settings of a conversation that is not shown, and keeps them current. */
   watchSettings(/** @type {Conversation} */ conversation) {
     this.#core.settings.want(conversation);
   }

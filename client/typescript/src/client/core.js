@@ -190,7 +190,7 @@ export class Core {
     this.inbox = new Inbox({
       connection,
       row: (row) => this.intake.row(row),
-      wantsPreviews: () => Boolean(options.previews) && !this.screen.isActive,
+      wantsPreviews: () => !this.screen.isActive,
       first: () => this.previews.loadNewest(),
       reset: () => this.#reset(),
       page: (rev) => {
@@ -266,7 +266,7 @@ export class Core {
       changed,
       isShown: (conversation) => conversation === this.shown,
       isListed: (conversation) => this.screen.hasPreview(conversation) && !this.previews.isPending(conversation),
-      isCounted: (conversation) => Boolean(options.previews) && !this.previews.isPending(conversation),
+      isCounted: (conversation) => !this.previews.isPending(conversation),
     });
     this.intake = new Intake({
       me,

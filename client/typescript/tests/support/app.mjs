@@ -1,4 +1,4 @@
-// A client with previews, on a scripted server.
+// A client on a scripted server.
 
 import { directConversationId, memoryStorage } from "../../src/index.js";
 import { ANA, ME, message, row } from "./events.mjs";
@@ -20,7 +20,7 @@ export async function stage(t, welcome = {}) {
   const entries = new Map();
   const answers = {};
   Object.assign(server, { welcome, intercept: (type, data) => answers[type]?.(data) });
-  const open = (options) => server.client(t, ME, { previews: true, storage: memoryStorage(entries), ...options });
+  const open = (options) => server.client(t, ME, { storage: memoryStorage(entries), ...options });
   const connect = async (client) => {
     client.start();
     await isOnline(client);

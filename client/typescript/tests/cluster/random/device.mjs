@@ -21,9 +21,8 @@ export class Device {
   #sockets = new Set();
   #unwatch = [];
 
-  constructor(name, account, { sqlite = false, previews = true } = {}) {
+  constructor(name, account, { sqlite = false } = {}) {
     this.name = name;
-    this.hasPreviews = previews;
     this.#database = sqlite ? new Database(":memory:") : null;
     const device = this;
     class Cuttable extends WebSocket {
@@ -34,7 +33,7 @@ export class Device {
         if (device.isOffline) queueMicrotask(() => this.terminate());
       }
     }
-    this.#options = { ...account, previews, platform: "web", version: "1.0", fetch: null, WebSocket: Cuttable };
+    this.#options = { ...account, platform: "web", version: "1.0", fetch: null, WebSocket: Cuttable };
   }
 
   async start() {

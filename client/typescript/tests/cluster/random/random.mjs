@@ -103,19 +103,13 @@ function chatOf(device, firstSeq = 0) {
     }));
 }
 
-/** The conversations in which the device cannot know how many unread messages were deleted. */
-function withUnknownDeletions({ client, hasPreviews }) {
-  const holdsUnread = ({ log, readSeq, unread }) => unread === 0 || (log.last && log.firstSeq <= readSeq + 1);
-  return hasPreviews ? [] : client.list().flatMap((it) => (holdsUnread(it) ? [] : [it.id]));
-}
-
-/** The device's conversation list, without the conversations in `except`. Those in `withDeleted` count deleted messages too. */
-function listOf(device, { except = [], withDeleted = [], hasNames = false } = {}) {
+/** The device's conversation list, without the conversations in `except`. */
+function listOf(device, { except = [], hasNames = false } = {}) {
   return device.list
     .filter(({ id }) => !except.includes(id))
     .map(({ id, isGroup, title, preview, unread, isPinned, isArchived, isMuted }) => ({
       ...{ id, isPinned, isArchived, isMuted },
-      unread: withDeleted.includes(id) ? device.client.conversation(id).unread : unread,
+      unread,
       title: (isGroup || hasNames) && title,
       preview: contentOf(preview),
     }));
@@ -180,12 +174,8 @@ async function checkRest(world, devices, peer, fresh) {
       for (const it of devices) assert.deepEqual(read(it, it), read(fresh, it), `${what} of the ${it.name}`);
     });
   const failing = (device) => device.list.filter((row) => row.preview?.state === "failed").map((row) => row.id);
-  await same("the list", (it, device) =>
-    listOf(it, { except: failing(device), withDeleted: withUnknownDeletions(device) }),
-  );
-  await same("the badge", ({ client }, device) =>
-    withUnknownDeletions(device).length > 0 ? client.unreadTotal : client.badge,
-  );
+  await same("the list", (it, device) => listOf(it, { except: failing(device) }));
+  await same("the badge", ({ client }) => client.badge);
 
   for (const id of world.ids) {
     for (const it of [...devices, fresh]) it.open(id);
@@ -211,9 +201,7 @@ async function checkRest(world, devices, peer, fresh) {
     it.setOffline(false);
   }
   await eventually(() => assert.ok(fresh.list.every((row) => row.preview?.text === "the end" && row.title)));
-  await same("the last list", (it, device) =>
-    listOf(it, { withDeleted: withUnknownDeletions(device), hasNames: true }),
-  );
+  await same("the last list", (it) => listOf(it, { hasNames: true }));
   await same("the user's name", (it) => it.client.user.name);
 }
 
@@ -246,10 +234,7 @@ async function runSeed(t, seed) {
   };
   const peer = await start("peer", await signIn());
   const direct = peer.client.direct(account.userId);
-  const devices = [
-    await start("phone", account, { sqlite: true }),
-    await start("desktop", account, { previews: seed % 2 === 0 }),
-  ];
+  const devices = [await start("phone", account, { sqlite: true }), await start("desktop", account)];
   await eventually(() => assert.ok(devices.every((it) => it.isAtRest)));
   await peer.client.send(direct, "hello");
   const group = await peer.client.groups.create("group", [account.userId], { who_changes: "member" });
