@@ -49,7 +49,7 @@ pub struct ConversationSummary {
     /// The user's own state, including unsent changes. The list is in time order; the app places pinned, archived and
     /// hidden conversations.
     pub kept: Kept,
-    /// `unread`, without the messages that were deleted or have disappeared.
+    /// `unread`, without the messages that were deleted, have disappeared or have expired.
     pub unread_visible: u64,
     /// How many of those mention the user, or all members.
     pub unread_mentions: u64,

@@ -69,6 +69,29 @@ for (const mode of [true, "onScreen"]) {
   });
 }
 
+test("messages that the device holds do not count once a preview says that they have expired", async (t) => {
+  const events = [directEvent(1, { mentions_all: true }), directEvent(2), directEvent(3, { mentions_all: true })];
+  const { client, push } = await clientWith(t, events, 3, previewOf(events[2], 2));
+  const conversation = client.conversation(DIRECT);
+  client.show(conversation);
+  await until("all events", () => conversation.log.events.length === 3);
+  assert.deepEqual([client.badge, conversation.unreadMentions], [2, 1]);
+  await push("dm:new", { message: directEvent(4) });
+  assert.equal(client.badge, 3);
+});
+
+test("a count that is a day old is asked for again on the next connection", async (t) => {
+  const events = [directEvent(1), directEvent(2)];
+  const { server, client, connect, previews } = await clientWith(t, events, 2, previewOf(events[1], 2));
+  await until("a badge of 2", () => client.badge === 2);
+  await client.stop();
+  previews.push(previewOf(events[1], 1));
+  server.welcome = { now_ms: Date.now() + 25 * 3_600_000 };
+  await connect(client);
+  await until("a badge of 1", () => client.badge === 1);
+  assert.equal(server.heardOf("conversation:previews").length, 1);
+});
+
 test("the client asks for previews unless they are only for rows on screen", async (t) => {
   for (const previews of [undefined, false, true, "onScreen"]) {
     const { server } = await clientWith(t, [directEvent(1)], 1, previewOf(directEvent(1), 1), { previews });

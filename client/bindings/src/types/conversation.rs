@@ -41,7 +41,7 @@ pub struct Conversation {
     /// Always present. The app decides where pinned, archived and hidden conversations go.
     #[uniffi(default = None)]
     pub kept: Option<Kept>,
-    /// `unread`, without the messages that were deleted or have disappeared.
+    /// `unread`, without the messages that were deleted, have disappeared or have expired.
     #[uniffi(default = 0)]
     pub unread_visible: u64,
     /// How many of those mention the user, or all members.

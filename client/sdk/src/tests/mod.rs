@@ -11,6 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tertulia_client_store::{Store, StoredClock};
 use tertulia_shard_map::UserId;
 
 use crate::{Changes, Client, ClientEvent, Options};
@@ -34,4 +35,15 @@ fn until(changes: &mut Changes, what: &str, is_it: impl Fn(&ClientEvent) -> bool
         }
     }
     panic!("still waiting: {what}");
+}
+
+#[test]
+fn the_servers_time_is_known_offline_on_a_device_whose_clock_is_behind() {
+    const OFFSET_MS: i64 = 7_200_000;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("ana.db");
+    let at_ms = crate::clock::now_ms() + OFFSET_MS;
+    Store::open(&path, ANA).unwrap().set_clock(StoredClock { offset_ms: OFFSET_MS, at_ms }).unwrap();
+    let client = open(path, vec![server::Server::start().url]);
+    assert!(client.server_time_ms().unwrap() >= at_ms);
 }

@@ -117,6 +117,17 @@ fn a_preview_counts_the_unread_messages_that_are_not_stored() {
 }
 
 #[test]
+fn stored_messages_do_not_count_once_a_preview_says_that_they_have_expired() {
+    let mut store = store();
+    let mention = |seq| Event { mentions_all: true, ..message(seq, "@all") };
+    store.commit(&[taken(vec![mention(1), message(2, "plain"), mention(3)], None, WindowEnd::After)]).unwrap();
+    let preview = ConversationPreview { unread_visible: 2, unread_mentions: 1, ..ConversationPreview::default() };
+    let rows = vec![ConversationRow { preview: Some(Box::new(preview)), ..row(3, 3) }];
+    store.commit(&[Change::Rows { rows, rev: Rev::new(1) }]).unwrap();
+    assert_eq!(counts(&store), [3, 2, 1, 2]);
+}
+
+#[test]
 fn migrating_a_version_7_database_keeps_its_data_and_resyncs_conversation_rows_once() {
     let old = Connection::open_in_memory().unwrap();
     crate::schema::prepare(&old).unwrap();

@@ -32,6 +32,7 @@ export type IntakeParts = {
      * the user's id
      */
     me: string;
+    clock: import("./clock.js").Clock;
     conversations: import("./conversations.js").Conversations;
     outbox: import("./outbox.js").Outbox;
     history: import("./history.js").History;

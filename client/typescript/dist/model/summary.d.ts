@@ -22,7 +22,7 @@ export function isCountUncertain(conversation: Conversation): boolean;
  * @param {string} me
  * @param {(sender: string) => boolean} [isBlocked]
  */
-export function unreadCounts({ unread, readSeq, log, summary }: Conversation, me: string, isBlocked?: (sender: string) => boolean): {
+export function unreadCounts(conversation: Conversation, me: string, isBlocked?: (sender: string) => boolean): {
     visible: number;
     mentions: number;
 };
@@ -43,6 +43,18 @@ export type Summary = {
      */
     gone: number;
     mentions: number;
+    /**
+     * `message_no` at `lastSeq`
+     */
+    lastNo?: number | undefined;
+    /**
+     * unread messages that were still there
+     */
+    visible?: number | undefined;
+    /**
+     * when it arrived, by the server's clock
+     */
+    atMs?: number | undefined;
     /**
      * the newest, until the window has it or a later one
      */

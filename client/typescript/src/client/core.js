@@ -270,6 +270,7 @@ export class Core {
     });
     this.intake = new Intake({
       me,
+      clock: this.clock,
       conversations,
       outbox,
       history: this.history,

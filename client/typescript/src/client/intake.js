@@ -16,6 +16,7 @@ import { report } from "./patience.js";
 /**
  * @typedef {object} IntakeParts
  * @property {string} me the user's id
+ * @property {import("./clock.js").Clock} clock
  * @property {import("./conversations.js").Conversations} conversations
  * @property {import("./outbox.js").Outbox} outbox
  * @property {import("./history.js").History} history
@@ -81,6 +82,7 @@ export class Intake {
     if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
     const { summary } = conversation;
     conversation.applyRow(row);
+    if (conversation.summary) conversation.summary.atMs = this.#parts.clock.now();
     // It is shown until its successor has been fetched.
     if (!row.preview && summary && outlasts(summary, row)) conversation.summary = summary;
     const newest = row.preview?.last_message;

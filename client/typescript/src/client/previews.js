@@ -1,7 +1,8 @@
 // Fetches the previews that rows from `sync` lack, with `previews: "onScreen"`. A row that is not on screen gets one
 // only if the badge, its settings or its position in the list depend on the preview, or if its preview is outdated.
 //
-// In either mode, it asks again for a preview that the server has left out, if an unread count depends on it.
+// In either mode, it asks again for a preview that the server has left out, if an unread count depends on it, and
+// for one whose count is old, because retention removes messages without an event.
 
 import { PageSize } from "./page-size.js";
 import { patiently, report } from "./patience.js";
@@ -14,6 +15,7 @@ const PAGE = 20;
 /** The pause before counts are asked for again. It doubles, and is up to twice as long by chance. */
 const RECOUNT_FIRST_MS = 500;
 const RECOUNT_MAX_MS = 60_000;
+const COUNT_AGE_MAX_MS = 86_400_000;
 
 const positionOf = (/** @type {Conversation} */ { log, readSeq }) => `${readSeq}-${log.knownSeq}`;
 
@@ -22,6 +24,13 @@ function isCounted(/** @type {Conversation} */ { log, readSeq, summary, unread }
   // The summary has counted the unread messages up to this `seq`.
   const countedSeq = summary?.readSeq === readSeq ? Math.max(readSeq, summary.lastSeq) : readSeq;
   return unread === 0 || countedSeq >= log.knownSeq || (log.last !== null && log.firstSeq <= countedSeq + 1);
+}
+
+/** Whether it has had unread messages for a long time since the server last counted them. */
+function isCountOld(/** @type {Conversation} */ conversation, /** @type {number} */ nowMs) {
+  const { log, readSeq, summary } = conversation;
+  const firstUnreadAtMs = log.events[readSeq + 1 - log.firstSeq]?.created_at_ms ?? 0;
+  return nowMs - Math.max(summary?.atMs ?? 0, firstUnreadAtMs) > COUNT_AGE_MAX_MS && conversation.unreadVisible > 0;
 }
 
 export class Previews {
@@ -115,7 +124,10 @@ export class Previews {
   }
 
   #inDoubt() {
-    return this.#core.conversations.all.filter((it) => it.exists && !isCounted(it) && !this.isPending(it));
+    const { clock, conversations } = this.#core;
+    const nowMs = clock.now();
+    const isInDoubt = (/** @type {Conversation} */ it) => !isCounted(it) || isCountOld(it, nowMs);
+    return conversations.all.filter((it) => it.exists && isInDoubt(it) && !this.isPending(it));
   }
 
   #next() {

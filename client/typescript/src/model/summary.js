@@ -11,6 +11,9 @@ import { mentionsUser } from "./mentions.js";
  * @property {number} lastSeq and up to this one
  * @property {number} gone unread messages that were deleted or have expired
  * @property {number} mentions
+ * @property {number} [lastNo] `message_no` at `lastSeq`
+ * @property {number} [visible] unread messages that were still there
+ * @property {number} [atMs] when it arrived, by the server's clock
  * @property {Event} [message] the newest, until the window has it or a later one
  */
 
@@ -26,7 +29,9 @@ export function applyPreview(conversation, row) {
   conversation.summary = null;
   if (!preview) return;
   const { last_message: message, unread_mentions: mentions, key } = preview;
-  conversation.summary = { readSeq, lastSeq, gone: row.unread - preview.unread_visible, mentions, message };
+  const { unread_visible: visible } = preview;
+  const gone = row.unread - visible;
+  conversation.summary = { readSeq, lastSeq, lastNo: row.last_message_no, gone, visible, mentions, message };
   if (!conversation.hasStaleSettings) return;
   const { type = "", title = "", picture_url = "", closed = false, hidden_until_message = false } = preview;
   const shown = { type, title, picture_url, closed, hidden_until_message, key, encrypted: preview.encrypted === true };
@@ -81,7 +86,8 @@ export function isCountUncertain(/** @type {Conversation} */ conversation) {
  * @param {string} me
  * @param {(sender: string) => boolean} [isBlocked]
  */
-export function unreadCounts({ unread, readSeq, log, summary }, me, isBlocked = () => false) {
+export function unreadCounts(conversation, me, isBlocked = () => false) {
+  const { unread, readSeq, log, summary, newestNo } = conversation;
   if (unread === 0) return { visible: 0, mentions: 0 };
   const held = log.events.filter((event) => isCounted(event) && event.sender_id !== me);
   const between = (after = 0, last = Infinity) => held.filter(({ seq }) => seq > after && seq <= last);
@@ -97,6 +103,16 @@ export function unreadCounts({ unread, readSeq, log, summary }, me, isBlocked = 
     gone += Math.max(0, base.gone - goneOf(readSince)) + deletionsSince({ log, readSeq }, base).length;
     mentions += Math.max(0, base.mentions - mentionsOf(readSince));
   }
-  const visible = Math.max(0, unread - gone);
+
+  // Retention sends no event, and the device keeps its copies. The preview and the rule each limit what can be left.
+  const leftAfter = (/** @type {number} */ no) => newestNo - no - goneOf(held.filter((it) => it.message_no > no));
+  const keeps = conversation.hasStaleSettings ? 0 : conversation.settings.retention_messages;
+  const byRule = keeps ? leftAfter(newestNo - keeps) : Infinity;
+  const byPreview = (summary?.visible ?? Infinity) + leftAfter(summary?.lastNo ?? newestNo);
+  const visible = Math.max(0, Math.min(unread - gone, byRule, byPreview));
+  if (visible < unread - gone) {
+    const mentioning = later.filter((it) => !isBlocked(it.sender_id) && mentionsUser(it, me));
+    mentions -= mentioning.filter((it) => leftAfter(it.message_no) >= visible).length;
+  }
   return { visible, mentions: Math.max(0, Math.min(visible, mentions)) };
 }
