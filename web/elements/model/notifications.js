@@ -1,9 +1,10 @@
 // Notifications of the browser, for messages that arrive while the page is open and the user looks elsewhere.
 
 import { APP_ID } from "../tertulia-client/index.js";
-import { deservesAlert, isAlertOver, summaryOfEvent } from "../tertulia-client/views/index.js";
+import { deservesAlert, isAlertOver, isInQuietHours, summaryOfEvent } from "../tertulia-client/views/index.js";
 import { nameOf, titleOf } from "../words/names.js";
 import { t, words } from "../words/texts.js";
+import { NotificationSettings } from "./notification-settings.js";
 import { placeOf } from "./place.js";
 import { preferences } from "./preferences.js";
 
@@ -20,11 +21,17 @@ export function notifyOfMessages(client, open) {
   /** @type {Map<Conversation, { message: ChatEvent, body: string, notification: Notification }>} */
   const shown = new Map();
   let isEnded = false;
+  const settings = new NotificationSettings(client);
+
+  const headingOf = (/** @type {Conversation} */ conversation) =>
+    settings.previews ? titleOf(client, conversation) : t.web.newMessage;
 
   /** @type {(message: ChatEvent, conversation: Conversation) => string} */
   const bodyOf = (message, { isGroup }) => {
+    if (!settings.previews) return t.web.openToRead;
     const sender = isGroup || message.sender_id === APP_ID ? `${nameOf(client, message.sender_id)}: ` : "";
-    // The system keeps notifications, so they get no decrypted text.
+    // The system keeps notifications, so they get no decrypted text, and none that is to disappear.
+    if (message.timer) return sender + t.web.newMessage;
     return sender + (message.ciphertext ? t.encrypted : summaryOfEvent(client, words, message));
   };
 
@@ -34,7 +41,7 @@ export function notifyOfMessages(client, open) {
     // By its tag, a conversation has one notification, however many windows are open.
     const options = { body: bodyOf(message, conversation), tag: conversation.id, icon, ...sound };
     try {
-      const notification = new Notification(titleOf(client, conversation), options);
+      const notification = new Notification(headingOf(conversation), options);
       shown.set(conversation, { message, body: options.body, notification });
       notification.onclose = () => shown.get(conversation)?.notification === notification && shown.delete(conversation);
       notification.onclick = () => {
@@ -59,7 +66,8 @@ export function notifyOfMessages(client, open) {
     client.on("message", async (message, conversation) => {
       if (!preferences.values.notifies || !canNotify() || Notification.permission !== "granted") return;
       if ((conversation === client.shown && document.hasFocus()) || !deservesAlert(client, message)) return;
-      if (message.sender_id !== APP_ID) await nameKnown(client, message.sender_id);
+      await Promise.all([settings.refresh(), message.sender_id !== APP_ID && nameKnown(client, message.sender_id)]);
+      if (isInQuietHours(client, settings.quietHours)) return;
       const isOvertaken = (shown.get(conversation)?.message.seq ?? 0) > message.seq;
       if (!isEnded && !isOvertaken && !isAlertOver(client, message)) show(message, conversation, { renotify: true });
     }),

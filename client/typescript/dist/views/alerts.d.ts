@@ -10,5 +10,12 @@ export function deservesAlert(client: Client, message: Event): boolean;
  * @param {Event} message
  */
 export function isAlertOver(client: Client, message: Event): boolean;
+/**
+ * Whether it is now within the user's quiet hours, in which not even a mention notifies.
+ * @param {Client} client
+ * @param {QuietHours | null | undefined} hours as from `GET /v1/notifications`
+ */
+export function isInQuietHours(client: Client, hours: QuietHours | null | undefined): boolean;
 import type { Client } from "../index.js";
 import type { Event } from "../index.js";
+import type { QuietHours } from "../push/push.js";

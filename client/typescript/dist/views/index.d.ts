@@ -67,7 +67,7 @@ export type Row = import("./rows.js").Row;
 export type Unfinished = import("./unfinished.js").Unfinished;
 export type UnreadableRun = import("./rows.js").UnreadableRun;
 export type View<T> = import("./view.js").View<T>;
-export { deservesAlert, isAlertOver } from "./alerts.js";
+export { deservesAlert, isAlertOver, isInQuietHours } from "./alerts.js";
 export { partTypeOf, toolDetails } from "./answer-parts.js";
 export { answerButtons, askAgain, rateAnswer } from "./assistant.js";
 export { composerView, hasDraftFiles } from "./composer/index.js";

@@ -2,7 +2,7 @@
 // keep their identity while they are unchanged.
 
 export * from "./actions.js";
-export { deservesAlert, isAlertOver } from "./alerts.js";
+export { deservesAlert, isAlertOver, isInQuietHours } from "./alerts.js";
 export { partTypeOf, toolDetails } from "./answer-parts.js";
 export { suggestedPrompts } from "./answers.js";
 export { answerButtons, askAgain, rateAnswer } from "./assistant.js";

@@ -20,7 +20,7 @@ const ok = (data = {}) => ({ reply: ["ok", data] });
 
 export class World {
   /** A path → its content type and body. */
-  files = new Map();
+  files = new Map([["/v1/notifications", ["application/json", '{"previews": true}']]]);
   profiles = Object.values(PEOPLE).map((it) => ({ ...it }));
   blocked = [];
 
