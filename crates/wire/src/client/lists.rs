@@ -116,7 +116,7 @@ pub struct BadgeQuery {}
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Badge {
-    /// The sum of `unread_visible` over the user's conversations that are not muted.
+    /// The sum of `unread_visible` over the user's conversations that are neither muted nor hidden.
     pub count: u64,
 }
 
