@@ -3,8 +3,9 @@
 //! `/app.js` and `/elements.js` are small, and import the rest from `/static/VERSION/`, where the version is a hash of the
 //! files there. A returning browser therefore revalidates one script, and takes the others from its cache.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, path, sync::Arc};
 
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use axum::{
     Router,
     extract::Path,
@@ -12,7 +13,9 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD};
 use tertulia_http::Asset;
+use tokio_rustls::rustls::pki_types::{PrivatePkcs8KeyDer, pem::PemObject};
 
 /// Allows only the router's own scripts, styles and images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:; \
@@ -69,6 +72,14 @@ pub fn router<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Rout
         versioned(&files, &version, &path, &request)
     };
     router.route(VERSIONED_ROUTE, get(handler))
+}
+
+/// The public key with which the chat page subscribes to Web Push, in base64url. `None` if the private key cannot be
+/// read: only workers need it, and they report a bad one.
+pub fn push_key(private_key_file: &path::Path) -> Option<String> {
+    let der = PrivatePkcs8KeyDer::from_pem_slice(&std::fs::read(private_key_file).ok()?).ok()?;
+    let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, der.secret_pkcs8_der()).ok()?;
+    Some(BASE64_URL_SAFE_NO_PAD.encode(pair.public_key()))
 }
 
 /// The desk's files. It shares only the icon with the chat page.

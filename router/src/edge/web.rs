@@ -70,6 +70,8 @@ pub fn app(web: Web) -> Router {
     let Sessions { routes, shared, .. } = &web.sessions;
     let file_origins = shared.attachments.as_ref().map(Attachments::origins).unwrap_or_default();
     app = app.merge(page::router(&file_origins));
+    let push_key = shared.push.vapid_private_key_file.as_deref().and_then(page::push_key).unwrap_or_default();
+    app = app.route("/push-key", get(move || async move { ([(header::CACHE_CONTROL, "no-cache")], push_key) }));
     if web.desk.roster().is_some() {
         app = app.merge(page::desk(&file_origins));
     }

@@ -28,9 +28,10 @@ const OF_USERS: [&str; 13] = [
     "reads",
 ];
 /// Health and the pages' files.
-const UNCOUNTED: [&str; 11] = [
+const UNCOUNTED: [&str; 12] = [
     "GET /",
     "GET /app.js",
+    "GET /push-key",
     "GET /elements.js",
     "GET /static/1/elements/index.js",
     "GET /docs",

@@ -12,7 +12,7 @@ use super::{
 };
 
 /// Routes that need no credential. `*` ends a prefix.
-const PUBLIC: &str = "GET /, GET /app.js, GET /docs, GET /v1/openapi.json, GET /health/*, GET /metrics, \
+const PUBLIC: &str = "GET /, GET /app.js, GET /push-key, GET /docs, GET /v1/openapi.json, GET /health/*, GET /metrics, \
     GET /elements.js, GET /static/*, GET /v1/ws, POST /v1/poll, GET /socket.io/, POST /v1/dev/login, GET /v1/dev/users/{name}, \
     GET /desk, GET /desk/, GET /desk/app.js, GET /desk/api/ways, POST /desk/api/begin, POST /desk/api/finish, \
     POST /desk/api/development, GET /console/app.js, GET /console/state, GET /console/history/*";
