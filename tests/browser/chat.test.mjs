@@ -590,15 +590,6 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
 
   test("the browser notifies of a conversation that is not open, unless it is muted", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context, { permissions: ["notifications"] });
-    // Headless Chromium shows nothing, so the notifications that the page makes are noted.
-    await page.evaluate(() => {
-      globalThis.notified = [];
-      const construct = (target, [title, options]) => (
-        notified.push(`${title}: ${options.body}`),
-        new target(title, options)
-      );
-      globalThis.Notification = new Proxy(Notification, { construct });
-    });
     await page.getByTestId("settings").click();
     await page.getByLabel("Notifications").check();
     await page.keyboard.press("Escape");
@@ -609,8 +600,13 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await bruno.write(ana, "Muted");
     await rowOf(page, "Bruno").getByText("Muted").waitFor();
     await (await User.named("Carla")).write(ana, "**Wake** up");
-    await page.waitForFunction(() => notified.length > 0);
-    assert.match((await page.evaluate(() => notified)).join("\n"), /^Carla: Wake up$/);
+    const notified = await page.evaluate(async () => {
+      const registration = await navigator.serviceWorker.ready;
+      for (let tries = 0; tries < 300 && (await registration.getNotifications()).length === 0; tries++)
+        await new Promise((resolve) => setTimeout(resolve, 100));
+      return (await registration.getNotifications()).map((it) => `${it.title}: ${it.body}`);
+    });
+    assert.deepEqual(notified, ["Carla: Wake up"]);
   });
 
   test("on a phone in Arabic the page is mirrored, and a long press opens a message's menu", async (context) => {

@@ -17,6 +17,7 @@ const session = new Session();
 const team = new URLSearchParams(location.search).get("team") || session.load()?.team;
 const devAccounts = new DevAccounts(team);
 const home = location.pathname + location.search;
+const SERVICE_WORKER = "/service-worker.js";
 
 function showSignIn(message = "") {
   const view = signInView(
@@ -60,7 +61,14 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
     findPeople: account.login ? findPeople : undefined,
     inviteLink: (place) => new URL(location.search + hashOf(place), location.origin).href,
     onSignIn: leave,
+    serviceWorker: SERVICE_WORKER,
+    notificationPage: home,
   });
+  // The key is empty without Web Push. Offline, the browser's subscription stays as it is.
+  fetch("/push-key").then(
+    async (response) => response.ok && configure({ pushKey: await response.text() }),
+    () => {},
+  );
   const messenger = Object.assign(new TertuliaMessenger(), {
     autofocus: true,
     shortcuts: true,
@@ -99,3 +107,5 @@ if (given !== undefined) {
 const saved = !refusal && session.load();
 if (saved && (!saved.login || saved.team === team)) showChat(saved);
 else showSignIn(refusal);
+// Last, because it downloads the rest of the page. The page also works where the browser refuses it.
+navigator.serviceWorker?.register(SERVICE_WORKER).catch(() => {});

@@ -99,6 +99,9 @@ export const SHARED_TYPES = {
   messageTypes: ["object"],
   partTypes: ["object"],
   personMark: ["function"],
+  serviceWorker: ["string", "object"],
+  pushKey: ["string"],
+  notificationPage: ["string"],
 };
 
 /** What each option may be, besides `null` and `undefined`: a type, or a quoted value. */

@@ -59,6 +59,14 @@ await build({
   charset: "utf8",
   plugins: [imports, sheet],
 });
+// A classic script without imports, so that an app can also serve it as it is.
+await build({
+  absWorkingDir: SOURCE,
+  entryPoints: ["service-worker/index.js"],
+  outfile: join(OUT, "service-worker.js"),
+  bundle: true,
+  target: "es2022",
+});
 cpSync(join(SOURCE, WASM), join(OUT, WASM));
 if (existsSync(LICENCES)) cpSync(LICENCES, join(OUT, "vendor/THIRD-PARTY-LICENSES"));
 write("custom-elements.json", JSON.stringify(manifest, null, 2));

@@ -5,6 +5,7 @@
 // Exported names are not shortened, and file names have no hash. So a change to a source changes few files, and a page that was open
 // during an upgrade can link a newer on-demand module with the code that it already has.
 
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 
@@ -133,6 +134,21 @@ async function withShortNames([path, text]) {
   return [path, (await transform(text, { minify: true, target, charset, legalComments })).code];
 }
 
+/**
+ * What the chat page's service worker caches. The router inserts its version after each `./static/`.
+ * @param {[string, string][]} scripts of the chat page and the elements
+ */
+function pageFiles(scripts) {
+  const copied = ["index.html", "page.css", "favicon.svg"].map((name) => readFileSync(join(CHAT, name), "utf8"));
+  const versioned = scripts.map(([path]) => path).filter((path) => path.startsWith("static/"));
+  const paths = ["", "page.css", "favicon.svg", "app.js", "static/elements/vendor/vodozemac.wasm", ...versioned.sort()];
+  return {
+    hash: hash("sha256", [...copied, new Map(scripts).get("app.js")].join()).slice(0, 12),
+    folder: "./static/",
+    files: paths.map((path) => `./${path}`),
+  };
+}
+
 async function bundle() {
   const modules = await findModules();
   const chat = await build({
@@ -156,7 +172,17 @@ async function bundle() {
     ...OPTIONS,
     entryPoints: { "desk/app": "desk/app.js", "desk/style": "desk/style/index.css" },
   });
-  const files = [chat, desk].flatMap(withoutHashes);
+  // Classic scripts, for `importScripts` and for browsers without module workers.
+  const workers = await build({
+    ...OPTIONS,
+    entryPoints: {
+      "service-worker": "chat/service-worker.js",
+      "elements/service-worker": "elements/service-worker/index.js",
+    },
+    format: "iife",
+    define: { PAGE_FILES: JSON.stringify(pageFiles(withoutHashes(chat))) },
+  });
+  const files = [chat, desk, workers].flatMap(withoutHashes);
   const twice = files.find(([path], index) => files.findIndex(([other]) => other === path) < index);
   if (twice) throw new Error(`two modules would be ${twice[0]}: rename the source of one`);
   return new Map(await Promise.all(files.map(withShortNames)));

@@ -59,6 +59,8 @@ test("the package has a manifest, and every file that its modules refer to", () 
       name,
     );
 
+  assert.doesNotMatch(read(JSON.parse(read("package.json")).exports["./service-worker"]), /^(import|export) /m);
+
   const source = readdirSync(join(PACKAGE, "dist/modules"))
     .map((it) => read("dist/modules", it))
     .join("\n");

@@ -136,6 +136,21 @@ export class TertuliaElement extends Base {
    */
   personMark;
   /**
+   * The address of your service worker, or its registration. It must import Tertulia's, which then shows the notifications. Shared by the page.
+   * @type {string | ServiceWorkerRegistration | undefined}
+   */
+  serviceWorker;
+  /**
+   * The cluster's public key for Web Push. With it and `serviceWorker`, notifications arrive while no page is open. Shared by the page.
+   * @type {string | undefined}
+   */
+  pushKey;
+  /**
+   * The address of your page with the chat, for a click on a notification. By default the service worker's scope. Shared by the page.
+   * @type {string | undefined}
+   */
+  notificationPage;
+  /**
    * By default the user's setting, or else the system's.
    * @attr scheme
    * @type {"light" | "dark" | undefined}

@@ -7,18 +7,23 @@ import { t, words } from "../words/texts.js";
 import { NotificationSettings } from "./notification-settings.js";
 import { placeOf } from "./place.js";
 import { preferences } from "./preferences.js";
+import { pageIcon } from "./worker-link.js";
 
 const NAME_MS = 3_000;
 
 export const canNotify = () => "Notification" in globalThis;
 
+export const wantsNotifications = () =>
+  preferences.values.notifies && canNotify() && Notification.permission === "granted";
+
 /**
  * Each message alerts. Its notification follows its edits, and closes when it is read or gone. Returns what ends it.
  * @param {Client} client
  * @param {(place: ChatPlace) => void} open
+ * @param {import("./worker-link.js").WorkerLink} [worker] if it has a service worker, that shows and closes them
  */
-export function notifyOfMessages(client, open) {
-  /** @type {Map<Conversation, { message: ChatEvent, body: string, notification: Notification }>} */
+export function notifyOfMessages(client, open, worker) {
+  /** @type {Map<Conversation, { message: ChatEvent, body: string, notification?: Notification }>} */
   const shown = new Map();
   let isEnded = false;
   const settings = new NotificationSettings(client);
@@ -37,12 +42,15 @@ export function notifyOfMessages(client, open) {
 
   /** @type {(message: ChatEvent, conversation: Conversation, sound: { renotify: true } | { silent: true }) => void} */
   const show = (message, conversation, sound) => {
-    const icon = /** @type {HTMLLinkElement | null} */ (document.querySelector("link[rel~=icon]"))?.href;
+    const icon = pageIcon();
     // By its tag, a conversation has one notification, however many windows are open.
     const options = { body: bodyOf(message, conversation), tag: conversation.id, icon, ...sound };
+    const [title, { body }] = [headingOf(conversation), options];
+    if (worker?.show(message, { title, body, icon }, { isEdit: "silent" in sound }))
+      return void shown.set(conversation, { message, body });
     try {
-      const notification = new Notification(headingOf(conversation), options);
-      shown.set(conversation, { message, body: options.body, notification });
+      const notification = new Notification(title, options);
+      shown.set(conversation, { message, body, notification });
       notification.onclose = () => shown.get(conversation)?.notification === notification && shown.delete(conversation);
       notification.onclick = () => {
         focus();
@@ -55,7 +63,7 @@ export function notifyOfMessages(client, open) {
   };
 
   const close = (/** @type {Conversation} */ conversation) => {
-    shown.get(conversation)?.notification.close();
+    shown.get(conversation)?.notification?.close();
     shown.delete(conversation);
   };
   // Once the page is gone, nothing could close them.
@@ -64,7 +72,7 @@ export function notifyOfMessages(client, open) {
 
   const endings = [
     client.on("message", async (message, conversation) => {
-      if (!preferences.values.notifies || !canNotify() || Notification.permission !== "granted") return;
+      if (!wantsNotifications()) return;
       if ((conversation === client.shown && document.hasFocus()) || !deservesAlert(client, message)) return;
       await Promise.all([settings.refresh(), message.sender_id !== APP_ID && nameKnown(client, message.sender_id)]);
       if (isInQuietHours(client, settings.quietHours)) return;

@@ -11,10 +11,12 @@ import { contentRules, setLanguage, t } from "../words/texts.js";
 import { diagnose } from "./diagnose.js";
 import { dropTabCaches, removeEarlierAccounts } from "./earlier-accounts.js";
 import { lastAccount } from "./last-account.js";
-import { notifyOfMessages } from "./notifications.js";
+import { notifyOfMessages, wantsNotifications } from "./notifications.js";
+import { preferences } from "./preferences.js";
 import { Session, encryptionFlag } from "./session.js";
 import { browserStorage } from "./storage.js";
 import { STOP_REASONS, fetchToken, roomOf, subjectOf, tokenProblem } from "./tokens.js";
+import { WorkerLink, endPushes } from "./worker-link.js";
 
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Problem} Problem */
@@ -47,6 +49,8 @@ class Provider {
   #timer = 0;
   #failures = 0;
   #lastReport = "";
+  /** @type {WorkerLink | undefined} of the session */
+  #worker;
   /** @type {Options} */
   options = {};
   /** @type {Session | null} */
@@ -59,6 +63,7 @@ class Provider {
   wording = "";
 
   constructor() {
+    preferences.addEventListener("change", () => this.#updatePushes());
     globalThis.addEventListener?.("storage", ({ key, newValue }) => {
       const userId = this.#account?.userId;
       if (key === SIGNED_OUT_KEY && newValue === userId) this.signOut({ isEcho: true }).catch(reportError);
@@ -125,6 +130,8 @@ class Provider {
       [this.session, this.#account] = [null, null];
       this.#show("loading");
       try {
+        this.#worker?.close();
+        await endPushes().catch(reportError);
         await visit?.close();
         if (await (open ?? (account && (await Session.open(account, () => {}))))?.wipe())
           this.#report({
@@ -274,7 +281,10 @@ class Provider {
     // While the status is `loading`, it is not known whether the session is still wanted.
     const changed = (/** @type {Problem["ban"]} */ ban = undefined) =>
       this.status !== "loading" && this.#showClient(ban);
+    const open = (/** @type {ChatPlace} */ place) => [...this.#consumers].some((it) => it.open(place));
+    const worker = (this.#worker = new WorkerLink(client, open, (it) => this.#report(it)));
     session.onClose(
+      () => worker.close(),
       client.on("stopped", (_, ban) => changed(ban)),
       client.on("connection", (state) => state === "online" && changed()),
       client.on("connection", () => {
@@ -282,7 +292,7 @@ class Provider {
         if (error) this.#report({ code: error.code, message: error.message });
       }),
       client.on("change", () => client.stoppedBy === "signed_out" && this.status === "ready" && changed()),
-      notifyOfMessages(client, (place) => [...this.#consumers].some((it) => it.open(place))),
+      notifyOfMessages(client, open, worker),
     );
     if (session.encryption) {
       const keys = keysView(client, session.encryption);
@@ -340,6 +350,18 @@ class Provider {
     [this.status, this.problem] = [status, problem];
     for (const it of [...this.#consumers]) it.refresh();
     if (problem) this.#report(problem);
+    this.#updatePushes();
+  }
+
+  #updatePushes() {
+    const { token, userId, client } = this.options;
+    // Without any of these options, the app has not yet said who the user is.
+    const isKnown = token !== undefined || userId === null || client;
+    if (this.status === "signed-out" && isKnown) {
+      this.#worker?.reset();
+      endPushes().catch(reportError);
+    } else if (this.status === "ready")
+      this.#worker?.update(this.options, wantsNotifications() && !this.session?.account?.visits);
   }
 
   /** Retries would repeat a problem, so it is reported once. */

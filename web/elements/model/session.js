@@ -2,6 +2,7 @@
 
 import { browserFiles, files, memoryFiles } from "../tertulia-client/files/index.js";
 import { Client, internalUserId, webStorage } from "../tertulia-client/index.js";
+import { push } from "../tertulia-client/push/index.js";
 import { asVisitor, rooms } from "../tertulia-client/rooms/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
@@ -72,6 +73,7 @@ export class Session {
       // Each tab has its own cache, so that two of them do not overwrite each other's.
       cache: webStorage(tabStorage),
       rooms: rooms(),
+      push: push(),
       ...(account.visits && asVisitor()),
     });
     return new Session(client, encryption, account);
@@ -120,6 +122,8 @@ export class Session {
   /** Removes the user's data from this browser. Resolves with whether keys are lost that the backup did not have yet. */
   async wipe() {
     const { client } = this;
+    await client.push?.unregister();
+    await client.push?.settled({ timeoutMs: LAST_SEND_MS });
     // Send what was written a moment ago before wiping.
     if (client.state === "online") await client.background({ timeoutMs: LAST_SEND_MS });
     // The server must forget a device with keys, or others would go on encrypting for it.
