@@ -4,7 +4,7 @@
 use std::{fs, path::PathBuf};
 
 use tertulia_test_support::{
-    Cluster, FakeFcm, Member,
+    Cluster, FakeFcm, Member, PortBlock,
     browser::{self, Browser, ColourScheme, Network, Page},
     client::message,
     eventually,
@@ -81,6 +81,24 @@ async fn the_chat_pages_tests_of_devices_pass() {
 #[tokio::test]
 async fn the_chat_pages_session_tests_pass() {
     run_tests("chat-session.test.mjs").await;
+}
+
+#[tokio::test]
+async fn the_service_worker_notifies_without_a_page_and_loads_the_page_offline() {
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(file.path(), key.serialize_pem()).unwrap();
+    let mut ports = PortBlock::reserve();
+    let site = format!("http://127.0.0.1:{}", ports.take());
+    // No worker, because it would remove the devices, whose subscriptions have a private address.
+    let builder = Cluster::builder().nodes(1).routers(1).workers(0).stores(1).slots(4).long_timeouts();
+    let builder = builder.set("limits.enabled", false).set("router.allowed_origins", &site);
+    let builder = builder.set("push.vapid_private_key_file", file.path().display());
+    let cluster = builder.set("push.vapid_contact", "mailto:push@example.org").start().await;
+    let (url, key_file) = (cluster.router_url(1), file.path().display().to_string());
+    let variables = [("TERTULIA_URL", url.as_str()), ("TERTULIA_SITE", &site), ("TERTULIA_VAPID_KEY", &key_file)];
+    browser::run_tests("chat-worker.test.mjs", &variables).await;
+    cluster.assert_no_errors();
 }
 
 async fn run_tests(file: &str) {
