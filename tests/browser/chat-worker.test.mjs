@@ -180,6 +180,16 @@ test("what was read or deleted elsewhere is withdrawn at the next push or page l
   await becomes(shown, ["Dora: Unread"]);
 });
 
+test("a page does not withdraw a push that is ahead of its connection", async () => {
+  const { ana, bruno, carla, push, shown } = await begin();
+  await sent(bruno, ana, "Hello");
+  await becomes(shown, ["Bruno: Hello"]);
+  await sleep(1_000);
+  await push(carla, await sent(carla, bruno, "Unknown to the page"), 2);
+  await read(ana, await sent(bruno, ana, "Bye"));
+  await becomes(shown, ["Carla: Unknown to the page"]);
+});
+
 for (const [name, isOffline, leave] of [
   ["a sign-out", false, (page) => page.getByTestId("sign-out").click()],
   ["a sign-out without a network", true, (page) => page.getByTestId("sign-out").click()],

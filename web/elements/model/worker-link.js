@@ -64,6 +64,11 @@ export class WorkerLink {
   #registration;
   #page = "";
   #timer = 0;
+  /**
+   * @type {Set<string> | undefined} the notified messages whose conversation the client must know, unless it is gone.
+   *   A later push can be ahead of the client
+   */
+  #expected;
 
   /**
    * @param {Client} client
@@ -200,11 +205,18 @@ export class WorkerLink {
   /** Closes the notifications that are obsolete, and tells the worker what it needs to do that at the next push. */
   async #withdraw() {
     const client = this.#client;
+    /** @type {Set<string>} */
+    const expected = new Set();
     for (const notification of (await this.#registration?.getNotifications?.()) ?? []) {
       const { userId, message } = subjectOf(notification) ?? {};
-      if (userId === client.userId && message && isOver(client, /** @type {ChatEvent} */ (message)))
+      if (userId !== client.userId || !message) continue;
+      const conversation = client.conversation(message.conversation_id);
+      if (conversation || (this.#expected?.has(message.id) ?? true)) expected.add(message.id);
+      const isGone = !conversation && client.isCaughtUp && expected.has(message.id);
+      if (isGone || (conversation && isOver(client, conversation, /** @type {ChatEvent} */ (message))))
         notification.close();
     }
+    this.#expected = expected;
     if (!client.isCaughtUp) return;
     const muted = client.list().flatMap((it) => (it.kept.muted_until_ms > Date.now() ? it.id : []));
     const recipient = await read("recipient");
@@ -213,13 +225,10 @@ export class WorkerLink {
   }
 }
 
-/** @type {(client: Client, message: ChatEvent) => boolean} */
-function isOver(client, message) {
-  const conversation = client.conversation(message.conversation_id);
-  // A push can be ahead of the client.
-  if (!conversation) return client.isCaughtUp;
+/** @type {(client: Client, conversation: Conversation, message: ChatEvent) => boolean} */
+function isOver(client, { log, unread, unreadVisible }, message) {
   // A deletion is not loaded before its conversation is, but the counts show it.
-  const isAllGone = client.isCaughtUp && conversation.unread > 0 && conversation.unreadVisible === 0;
+  const isAllGone = log.knownSeq >= message.seq && unread > 0 && unreadVisible === 0;
   return isAllGone || isAlertOver(client, message);
 }
 
