@@ -78,7 +78,7 @@ async function begin(enter) {
       show(title, options)
     );
     // A script's click is not trusted, so the browser would refuse these.
-    ExtendableEvent.prototype.waitUntil = (work) => work.then(() => calls.handled++);
+    ExtendableEvent.prototype.waitUntil = (work) => (calls.last = work.then(() => calls.handled++));
     clients.openWindow = async (url) => calls.opened.push(url);
     WindowClient.prototype.focus = async () => calls.focused++;
   });
@@ -107,9 +107,11 @@ async function begin(enter) {
       return deliver(JSON.stringify({ title: sender.name, body, tag: conversation_id, data: { ...data, event } }));
     },
     shown: () =>
-      worker.evaluate(async () =>
-        (await registration.getNotifications()).map((it) => `${it.title}: ${it.body}`).sort(),
-      ),
+      worker.evaluate(async () => {
+        // Listing notifications while one is being shown can make Chromium forget it.
+        await calls.last;
+        return (await registration.getNotifications()).map((it) => `${it.title}: ${it.body}`).sort();
+      }),
     click: () =>
       worker.evaluate(async () => {
         const [notification] = await registration.getNotifications();
@@ -146,7 +148,11 @@ test("an open page and a push alert once, and a click focuses that page", async 
   await push(bruno, first, 1);
   assert.deepEqual([await shown(), await count("sounds")], [["Bruno: Hello"], 1]);
   // Nor does a push bring back what the user has dismissed.
-  await worker.evaluate(async () => (await registration.getNotifications())[0].close());
+  await worker.evaluate(async () => {
+    const [notification] = await registration.getNotifications();
+    notification.close();
+    dispatchEvent(new NotificationEvent("notificationclose", { notification }));
+  });
   await becomes(shown, []);
   await push(bruno, first, 1);
   await becomes(shown, []);

@@ -16,6 +16,8 @@ const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (
 
 /** @type {Map<string, number>} by user and conversation, the last `seq` that alerted. The browser soon stops an idle worker */
 const alerted = new Map();
+/** @type {Set<string>} the tags that the user has closed since. A notification that was just shown may not be listed yet */
+const dismissed = new Set();
 let queue = Promise.resolve();
 
 /** Handles events one at a time, because each depends on what is shown. */
@@ -58,8 +60,11 @@ worker.addEventListener("notificationclick", (event) => {
   const subject = subjectOf(event.notification);
   if (!subject) return;
   event.notification.close();
+  dismissed.add(event.notification.tag);
   event.waitUntil(open(subject));
 });
+
+worker.addEventListener("notificationclose", ({ notification }) => dismissed.add(notification.tag));
 
 function payloadOf(/** @type {PushEvent} */ event) {
   try {
@@ -85,12 +90,13 @@ async function show({ title, body, icon, subject }, source) {
     if (shownSeq === seq) await registration.showNotification(title, { ...options, silent: true });
   } else if (!subject.message || seq > Math.max(shownSeq, alerted.get(tag) ?? 0)) {
     alerted.set(tag, seq);
+    dismissed.delete(tag);
     await registration.showNotification(title, /** @type {NotificationOptions} */ ({ ...options, renotify: true }));
   } else if (source === "push") {
     // Browsers end the subscription of a worker whose pushes show nothing. So repeat what is there, or close it at once.
     const same = shown ? { body: shown.body, icon: shown.icon, data: shown.data } : {};
     await registration.showNotification(shown?.title ?? title, { ...options, ...same, silent: true });
-    if (!shown) for (const it of await registration.getNotifications({ tag })) it.close();
+    if (dismissed.has(tag)) for (const it of await registration.getNotifications({ tag })) it.close();
   }
 }
 
