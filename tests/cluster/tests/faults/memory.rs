@@ -4,10 +4,12 @@ mod random;
 
 use serde_json::{Value, json};
 use tertulia_shard_map::{DirectPair, SlotCount};
-use tertulia_test_support::{Cluster, eventually};
+use tertulia_test_support::{Cluster, Member, eventually};
 use tertulia_wire::client::{Command, Reply};
 
 use crate::fixtures::commands::{about, command};
+
+const PAGES_OF_STORE: &str = r#"tertulia_node_query_seconds_count{store="1",query="history"}"#;
 
 /// The data of a reply, or its error's code.
 fn data(reply: &Reply) -> Result<Value, Value> {
@@ -50,11 +52,19 @@ async fn an_owner_that_was_replaced_without_knowing_it_answers_nothing_from_memo
     let sql = cluster.sql(1).await;
     let change_owner = "UPDATE slot_fence SET incarnation = incarnation + $2 WHERE slot = $1";
     for ((ana, bea), read, slot) in &mut reads {
-        // A new connection to the store ends all tails.
+        // A new connection to the store ends all tails, and the first reads open some.
         if matches!(read, Command::History(_)) {
-            bea.send(ana.user(), "2", "again").await;
-            *read =
-                about("history", DirectPair::new(ana.user(), bea.user()).conversation_id(), json!({ "after_seq": 2 }));
+            let (id, mut seq) = (DirectPair::new(ana.user(), bea.user()).conversation_id(), 2);
+            let of_store = async || cluster.try_metric(Member::Node(1), PAGES_OF_STORE).await.unwrap();
+            eventually("a page from the tail", async || {
+                *read = about("history", id, json!({ "after_seq": seq }));
+                seq += 1;
+                bea.send(ana.user(), &seq.to_string(), "again").await;
+                let before = of_store().await;
+                data(&ana.call(read.clone()).await).unwrap();
+                (of_store().await == before).then_some(())
+            })
+            .await;
         }
         data(&ana.call(read.clone()).await).unwrap();
         sql.execute(change_owner, &[slot, &1_i64]).await.unwrap();

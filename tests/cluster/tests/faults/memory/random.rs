@@ -18,6 +18,8 @@ use crate::fixtures::commands::{FAR_MS, about, command, keep, once, send, set, u
 
 const NAMES: [&str; 4] = ["ana", "bea", "caro", "dani"];
 const STEPS_BETWEEN_FAULTS: usize = 40;
+/// A page that begins further back than this is not in a tail.
+const TAIL_EVENTS: u64 = 8;
 const GROUP: ConversationId = ConversationId::from_u128(77 << 80);
 const OF_USER: &str = "JOIN slot_fence f USING (slot) WHERE user_id = $1 AND f.node <> 0 AND NOT f.sealed";
 
@@ -96,7 +98,8 @@ impl World {
             let (user, other, id) = self.choose();
             self.act(user, other, id).await;
             let reader = if self.random.random() { user } else { self.random.random_range(0..self.users.len()) };
-            self.check_conversation(reader, id).await;
+            let back = self.random.random_range(0..=TAIL_EVENTS);
+            self.check_conversation(reader, id, back).await;
             self.check_mailbox(reader).await;
         }
     }
@@ -106,17 +109,19 @@ impl World {
             let peers = Vec::from_iter(self.users.iter().map(Client::user));
             for peer in &peers {
                 let direct = DirectPair::new(peers[user], *peer).conversation_id();
-                self.check_conversation(user, if *peer == peers[user] { GROUP } else { direct }).await;
+                for back in [1, TAIL_EVENTS / 2, TAIL_EVENTS] {
+                    self.check_conversation(user, if *peer == peers[user] { GROUP } else { direct }, back).await;
+                }
             }
             self.check_mailbox(user).await;
         }
     }
 
-    async fn check_conversation(&mut self, user: usize, id: ConversationId) {
+    async fn check_conversation(&mut self, user: usize, id: ConversationId, back: u64) {
         let latest = about("history", id, json!({ "limit": 200 }));
         let stored = self.read(user, &latest).await;
         let page = stored.clone().unwrap_or_default();
-        let after = page["last_seq"].as_u64().unwrap_or(1).saturating_sub(self.random.random_range(0..9));
+        let after = page["last_seq"].as_u64().unwrap_or(1).saturating_sub(back);
         let limit = self.random.random_range(1..9_usize);
         let later = self.read(user, &about("history", id, json!({ "after_seq": after, "limit": limit }))).await;
         let previews = self.read(user, &command("conversation:previews", &json!({ "conversation_ids": [id] }))).await;
@@ -242,8 +247,15 @@ impl World {
                 self.cluster.put_stores_back(copy).await;
             }
             Fault::Retention => {
-                for _ in 0..8 {
-                    self.call(0, &once("dm:send", GROUP, json!({ "content": "soon expired" }))).await;
+                // Neither a block nor a timer may keep the messages out of the tail.
+                let pair = [self.users[0].user(), self.users[1].user()];
+                let id = DirectPair::new(pair[0], pair[1]).conversation_id();
+                for user in [0, 1] {
+                    self.read(user, &command("unblock", &json!({ "user_id": pair[1 - user] }))).await.unwrap();
+                }
+                self.call(0, &set(id, json!({ "disappear_after_s": 0 }))).await;
+                for _ in 0..TAIL_EVENTS {
+                    self.read(0, &send(id, json!({ "content": "soon expired" }))).await.unwrap();
                 }
                 sleep(Duration::from_secs(10)).await;
             }
