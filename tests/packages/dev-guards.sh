@@ -58,6 +58,10 @@ start_dev "${AS_DANA[@]}" "${given[@]}" --redis redis://127.0.0.1/3
 has_photo "$(send_photo)"
 prints node-1 as_dana tertuliactl status
 stop_dev
+# As after a Redis that restarted without its data, while the cluster ran.
+redis-cli -n 3 flushdb >/dev/null && redis-cli -n 3 set tertulia:written-later 1 >/dev/null
+start_dev "${AS_DANA[@]}" "${given[@]}" --redis redis://127.0.0.1/3
+stop_dev
 start_dev "${AS_DANA[@]}" tertulia-server dev --data given
 prints "the last run used another database" cat dev.log
 stop_dev

@@ -1,6 +1,6 @@
 //! The cluster's Redis: one that is started in the folder, an empty database of a running one, or none.
 
-use std::{fmt, path::PathBuf, time::Duration};
+use std::{fmt, fs, path::PathBuf, time::Duration};
 
 use anyhow::{Context as _, anyhow, ensure};
 use redis::{FromRedisValue, cmd};
@@ -18,6 +18,8 @@ use crate::own_config::any_port;
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(3);
 /// Holds the id of the folder that the database belongs to.
 const MARK_KEY: &str = "tertulia:dev";
+/// A file in the folder, with the address of the database that was last marked.
+const MARKED_FILE: &str = "redis-marked";
 
 pub enum Redis {
     Started { url: String, port: u16, program: PathBuf },
@@ -29,7 +31,7 @@ pub async fn open(given: Option<&str>, folder: &Folder, services: &mut Services)
     if let Some(url) = given {
         // Keep the credentials out of error messages.
         let address = url.rsplit('@').next().unwrap_or_default();
-        claim(url, folder).await.with_context(|| format!("--redis {address}"))?;
+        claim(url, address, folder).await.with_context(|| format!("--redis {address}"))?;
         return Ok(Redis::Given { url: url.to_owned() });
     }
     let Some(program) = installed::redis() else { return Ok(Redis::Missing) };
@@ -47,16 +49,18 @@ pub async fn open(given: Option<&str>, folder: &Folder, services: &mut Services)
 }
 
 /// Two clusters in one database would take each other's jobs.
-async fn claim(url: &str, folder: &Folder) -> anyhow::Result<()> {
+async fn claim(url: &str, address: &str, folder: &Folder) -> anyhow::Result<()> {
     let link = link(url)?;
-    if ask::<u64>(&link, &["DBSIZE"]).await? == 0 {
+    // A Redis that restarts without its data loses the mark, and the running cluster then writes new keys.
+    let was_marked = fs::read_to_string(folder.path().join(MARKED_FILE)).is_ok_and(|marked| marked == address);
+    if was_marked || ask::<u64>(&link, &["DBSIZE"]).await? == 0 {
         ask::<()>(&link, &["SET", MARK_KEY, folder.id(), "NX"]).await?;
     }
     ensure!(
         ask::<Option<String>>(&link, &["GET", MARK_KEY]).await?.as_deref() == Some(folder.id()),
         "the database has keys that this cluster did not create: name an empty one, as in redis://127.0.0.1:6379/5"
     );
-    Ok(())
+    folder.write(MARKED_FILE, address).map(drop)
 }
 
 fn link(url: &str) -> anyhow::Result<RedisLink> {
