@@ -12,14 +12,16 @@ import { after, afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { launch } from "./support/chromium.mjs";
+import { blocksOf } from "./support/manual.mjs";
 import { URL_OF_ROUTER, User, messageWith, openConversation, openPage, rowOf, write } from "./support/stage.mjs";
 
 const browser = await launch();
 afterEach(() => Promise.all(browser.contexts().map((it) => it.close())));
 after(() => browser.close());
 
+const [importing, configuring] = blocksOf("docs/build/web.md", "chat-worker.test.mjs");
 // An app's site, whose worker has a push of its own. The subscriptions point here too.
-const APP_WORKER = `importScripts("${URL_OF_ROUTER}/elements/service-worker.js");
+const APP_WORKER = `${importing}
   addEventListener("push", (event) => event.data.text() === "sale" && event.waitUntil(registration.showNotification("Sale")));`;
 const site = createServer(({ url }, response) => {
   const isWorker = url === "/sw.js";
@@ -229,11 +231,11 @@ for (const [name, isOffline, leave] of [
 
 test("an app's worker imports it, and a click leads from a page without a chat to one with it", async () => {
   const { ana, bruno, page, push, deliver, shown, click } = await begin(async (page, ana) => {
-    const options = { token: ana.account.token, serviceWorker: "/sw.js", pushKey: "key", notificationPage: "/inbox" };
-    await page.addInitScript(
-      ([url, options]) => addEventListener("load", async () => (await import(`${url}/elements.js`)).configure(options)),
-      [URL_OF_ROUTER, options],
-    );
+    await page.addInitScript(`addEventListener("load", async () => {
+      const { configure } = await import("${URL_OF_ROUTER}/elements.js");
+      ${configuring}
+      configure({ token: "${ana.account.token}" });
+    })`);
     await page.goto(`${SITE}/inbox`);
   });
   await page.goto(`${SITE}/shop`);

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 
 import { CODE, FINISH, LONG_ANSWER, answer, call, chat, pipe, prose, result } from "../support/agent.mjs";
+import { blocksOf } from "../support/manual.mjs";
 import { User, choose, messageWith, violations } from "../support/stage.mjs";
-import { SITE, blocksOf, sendTo, signIn, twoUsers, visit } from "./site.mjs";
+import { SITE, sendTo, signIn, twoUsers, visit } from "./site.mjs";
 
 const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 const LOOKS = { light: ["light", 900], dark: ["dark", 900], narrow: ["light", 360] };

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { blocksOf } from "../support/manual.mjs";
 import { choose, openConversation, URL_OF_ROUTER, violations } from "../support/stage.mjs";
-import { blocksOf, sendTo, SITE, twoUsers, visit } from "./site.mjs";
+import { sendTo, SITE, twoUsers, visit } from "./site.mjs";
 
 const [html, setup, loader, css, extension, policy] = blocksOf("docs/build/web.md", "guide.test.mjs");
 

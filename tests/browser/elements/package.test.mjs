@@ -19,8 +19,9 @@ import { build } from "esbuild";
 import { compileScript, parse } from "vue/compiler-sfc";
 
 import { ROOT, run } from "../../mobile/commands.mjs";
+import { blocksOf } from "../support/manual.mjs";
 import { messageWith, openConversation, URL_OF_ROUTER } from "../support/stage.mjs";
-import { blocksOf, sendTo, twoUsers, visit } from "./site.mjs";
+import { sendTo, twoUsers, visit } from "./site.mjs";
 
 const [commands, react, vue] = blocksOf("docs/build/web.md", "package.test.mjs");
 const WORK = mkdtempSync(join(tmpdir(), "elements-"));

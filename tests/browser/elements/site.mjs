@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { extname } from "node:path";
 import { after, afterEach } from "node:test";
@@ -30,15 +29,6 @@ await once(server.listen(new URL(SITE).port, "127.0.0.1").unref(), "listening");
 export const browser = await launch();
 afterEach(() => Promise.all(browser.contexts().map((it) => it.close())));
 after(() => browser.close());
-
-/** The page's code blocks that this test file is to run, with the router's real address. */
-export function blocksOf(page, testFile) {
-  const text = readFileSync(new URL(`../../../${page}`, import.meta.url), "utf8")
-    .replaceAll("https://chat.example.org", URL_OF_ROUTER)
-    .replaceAll("wss://chat.example.org", URL_OF_ROUTER.replace("http", "ws"));
-  const blocks = [...text.matchAll(/<!-- tested: \S+\/(\S+) -->\n```\w+\n(.*?)```/gs)];
-  return blocks.filter((it) => it[1] === testFile).map((it) => it[2]);
-}
 
 /** Ana has one unread message from Bruno. */
 export async function twoUsers() {
