@@ -131,7 +131,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   await ACTIONS[action](argument);
   await quiet();
   const { items } = list.getSnapshot();
-  console.log(JSON.stringify({ sent, frames, bytes, firstBytes, connections, rows: items.length, badge: client.badge }));
+  console.log(
+    JSON.stringify({ sent, frames, bytes, firstBytes, connections, rows: items.length, badge: client.badge }),
+  );
   [sent, frames, bytes, firstBytes, connections] = [[], 0, 0, undefined, 0];
 }
 await client?.stop();

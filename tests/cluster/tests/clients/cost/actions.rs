@@ -14,9 +14,11 @@ use super::{
 /// The frames are those of the app, both ways. The calls are those of routers and workers.
 const COUNTED: [&str; 4] = ["frames", "calls", "statements", "commits"];
 
+/// Leaves out the periodic question about erasures.
 async fn calls(cluster: &Cluster) -> i64 {
-    let name = "tertulia_rpc_calls_total";
-    (cluster.metric(Member::Router(1), name).await + cluster.metric(Member::Worker(1), name).await) as i64
+    let metrics = cluster.metrics(Member::Router(1)).await + &cluster.metrics(Member::Worker(1)).await;
+    let is_counted = |line: &&str| line.starts_with("tertulia_rpc_calls_total") && !line.contains(r#"kind="personal""#);
+    metrics.lines().filter(is_counted).map(|line| line.rsplit(' ').next().unwrap().parse::<i64>().unwrap()).sum()
 }
 
 /// Fails if every attempt takes more of one of the [`COUNTED`]. `act` returns the app's answers.
@@ -68,7 +70,7 @@ async fn each_action_of_a_day_takes_few_frames_calls_statements_and_commits() {
     })
     .await;
     drop(app);
-    assert_at_most(&stage, &periodic, ("a notified message", [0, 7, 8, 3]), async |attempt| {
+    assert_at_most(&stage, &periodic, ("a notified message", [0, 8, 7, 3]), async |attempt| {
         ana.send(phone, &attempt.to_string(), "hello").await;
         fcm.wait_for(attempt + 1, Duration::from_secs(20)).await;
         sleep(Duration::from_millis(500)).await;

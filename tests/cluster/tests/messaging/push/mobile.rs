@@ -293,8 +293,10 @@ async fn a_message_that_is_deleted_at_once_is_not_pushed_or_is_withdrawn(scene: 
     let last = ines.gets("stays").await;
     eventually("only the last to be shown", async || {
         let sent = scene.stage.sent(&[phone]);
-        let events =
-            |kind: &'static str| sent.iter().filter(move |it| it.data["type"] == kind).map(|it| &it.data["event_id"]);
+        // A withdrawal that only corrects the icon names no event.
+        let events = |kind: &'static str| {
+            sent.iter().filter(move |it| it.data["type"] == kind).filter_map(|it| it.data.get("event_id"))
+        };
         let shown = Vec::from_iter(events("message").filter(|event| events("withdraw").all(|gone| gone != *event)));
         (json!(shown) == json!([last["id"]])).then_some(())
     })
