@@ -8,8 +8,8 @@ TARGET=${CARGO_TARGET_DIR:-$ROOT/target}
 say() { printf '%s\n' "$*"; }
 die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
 
-# The usage text of a script is its leading comment.
-usage() { sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"; }
+# The usage text of a script is its leading comment. This succeeds on a closed pipe too, or `usage && exit` would not exit.
+usage() { sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0" || true; }
 misuse() { usage >&2; exit 2; }
 
 # shellcheck source=scripts/lib/install.sh
