@@ -17,7 +17,10 @@ export class ClientBase {
     get isInBackground(): boolean;
     /** Whether the whole list of conversations was fetched, in this run or an earlier one. */
     get isSynced(): boolean;
-    /** Whether the client is online, and has fetched the conversations that changed while it was offline. */
+    /**
+     * Whether the client is online, and has fetched the conversations that changed while it was offline. Names, blocks and
+     * older events follow a moment later, with a `change`.
+     */
     get isCaughtUp(): boolean;
     /** The outbox of all conversations, the oldest first: what is pending or has failed. */
     get unsent(): import("./outbox.js").Outgoing[];

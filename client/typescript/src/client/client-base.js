@@ -60,7 +60,10 @@ export class ClientBase {
     return this.#core.inbox.isComplete;
   }
 
-  /** Whether the client is online, and has fetched the conversations that changed while it was offline. */
+  /**
+   * Whether the client is online, and has fetched the conversations that changed while it was offline. Names, blocks and
+   * older events follow a moment later, with a `change`.
+   */
   get isCaughtUp() {
     return this.state === "online" && this.isSynced && !this.#core.inbox.isSyncing;
   }
