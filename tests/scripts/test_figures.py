@@ -84,7 +84,7 @@ class Copy(unittest.TestCase):
             "first_starts": 0.01,
         }
         rates = [rate(100), rate(150), rate(200, request_p95_ms=501), rate(250, unnotified=1), rate(300, what="chats")]
-        run = {"client": "current", "users": 4000, "mix": mix, "rates": rates}
+        run = {"client": "current", "users": 8000, "mix": mix, "rates": rates}
         self.assertIn("no run of the load", self.measure("day", {**run, "mix": {**mix, "chats": 0}}).stderr)
         self.assertEqual(self.measure("day", run).returncode, 0)
         figure = json.loads(self.read("tests/bench/figures.json"))["day"]

@@ -102,7 +102,7 @@ def figure_of(name: str, report: Report) -> Figure | None:
         if (report.get("client"), report.get("mix")) != ("current", DAY_MIX):
             return None
         is_one_process = "server" in report["rates"][0]["cpu_us"]
-        return day(report) if report["users"] == 4000 and is_one_process else None
+        return day(report) if report["users"] == 8000 and is_one_process else None
     if name == "phone":
         return phone(report) if report.get("client") == "current" and report["connected"] >= 100_000 else None
     if name == "session":
