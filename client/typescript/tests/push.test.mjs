@@ -38,6 +38,18 @@ test("a registration and a removal survive restarts and outages, and a new token
   assert.deepEqual([devices.size, stored().includes("tertulia.push")], [0, false]);
 });
 
+test("`draws` is sent, and left out for a server that refuses it", async (t) => {
+  const { online, failOnce, devices } = await restStage(t);
+  const client = await online();
+  await client.push.register({ token: "a", draws: true });
+  await becomes(client, "registered");
+  assert.equal(devices.get("D-a").draws, true);
+  failOnce("register", () => problem(422, "bad_request"));
+  await client.push.register({ token: "b", draws: true });
+  await becomes(client, "registered");
+  assert.equal(devices.get("D-b").draws, undefined);
+});
+
 test("a device is removed although the response to its registration was lost", async (t) => {
   const { online, failOnce, devices } = await restStage(t);
   const client = await online();

@@ -11,6 +11,8 @@
  * @property {string} [language]
  * @property {boolean} [events] notifications carry their message
  * @property {boolean} [withdraw] the device gets withdrawals
+ * @property {boolean} [draws] on Android: `true` if the app draws notifications from data messages, `false` if the system
+ *   must. The cluster decides if it is left out
  * @property {boolean} [shared] other users are signed in on this device too
  */
 export class Device {
@@ -58,6 +60,11 @@ export type Registration = {
      * the device gets withdrawals
      */
     withdraw?: boolean | undefined;
+    /**
+     * on Android: `true` if the app draws notifications from data messages, `false` if the system
+     * must. The cluster decides if it is left out
+     */
+    draws?: boolean | undefined;
     /**
      * other users are signed in on this device too
      */

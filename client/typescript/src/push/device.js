@@ -20,6 +20,8 @@ import { userKey } from "../model/ids.js";
  * @property {string} [language]
  * @property {boolean} [events] notifications carry their message
  * @property {boolean} [withdraw] the device gets withdrawals
+ * @property {boolean} [draws] on Android: `true` if the app draws notifications from data messages, `false` if the system
+ *   must. The cluster decides if it is left out
  * @property {boolean} [shared] other users are signed in on this device too
  */
 
@@ -139,7 +141,13 @@ export class Device {
 
   /** @returns {Promise<string>} */
   async #post(/** @type {Registration} */ registration) {
-    return (await this.#core.rest.request("POST", "/v1/devices/register", registration)).device_id;
+    try {
+      return (await this.#core.rest.request("POST", "/v1/devices/register", registration)).device_id;
+    } catch (error) {
+      // A server of 0.6.0 does not know the field.
+      if (registration.draws === undefined || asError(error).code !== "bad_request") throw error;
+      return this.#post({ ...registration, draws: undefined });
+    }
   }
 
   #save() {

@@ -47,7 +47,10 @@ export interface NotificationListeners {
 export interface Notifications {
   /** With `ask`, shows the system's prompt if it may be shown. */
   permission: (options: { ask: boolean }) => Promise<Permission>;
-  token: (provider?: PushProvider) => Promise<{ token: string; provider: PushProvider; sandbox?: boolean }>;
+  /** On Android, `draws` says whether the library shows data messages as notifications. */
+  token: (
+    provider?: PushProvider,
+  ) => Promise<{ token: string; provider: PushProvider; sandbox?: boolean; draws?: boolean }>;
   listen: (listeners: NotificationListeners) => Unsubscribe;
   invalidateToken?: () => Promise<unknown>;
   createChannel?: (id: string, name: string) => Promise<unknown>;

@@ -8,6 +8,7 @@ import { expoSqlite } from "tertulia-client/sqlite";
 import { listView } from "tertulia-client/views";
 import { TertuliaProvider } from "tertulia-react-native";
 
+import { expoNotifications } from "../../src/provider/expo/notifications";
 import { becomes, mount, textsOf } from "./mount";
 import { CHAT, drawnByAndroid, idOf, message, offlineAna, OTHER, tray } from "./offline";
 
@@ -26,6 +27,15 @@ test("each user has their own outbox, and changes of other props keep the client
   app.update({});
   await becomes(() => textsOf(app.client, app.client.direct("bruno")), ["waiting"]);
   expect(app.errors).toEqual([]);
+});
+
+test.each([
+  ["android", true],
+  ["ios", undefined],
+])("on %s, a registration has draws: %s", async (system, draws) => {
+  Platform.OS = system;
+  const { token } = expoNotifications({ getDevicePushTokenAsync: async () => ({ data: "a token" }) }, {});
+  expect((await token()).draws).toBe(draws);
 });
 
 test("a corrupt database is replaced", async () => {

@@ -51,7 +51,7 @@ export function expoNotifications(
           expoToken = { device, token: (await library.getExpoPushTokenAsync({ devicePushToken: deviceToken })).data };
         return { provider, token: expoToken.token };
       }
-      if (provider !== "apns") return { provider, token: deviceToken.data };
+      if (provider !== "apns") return { provider, token: deviceToken.data, ...(!isIos && { draws: true }) };
       // App Store and simulator builds have no provisioning profile that names the environment.
       const environment = await application?.getIosPushNotificationServiceEnvironmentAsync();
       return { provider, token: deviceToken.data, sandbox: environment ? environment === "development" : __DEV__ };
