@@ -27,6 +27,7 @@ export type ErrorCode = import("./protocol.js").ErrorCode;
 export type Event = import("./protocol.js").Event;
 export type Kept = import("./protocol.js").Kept;
 export type KeptChange = import("./protocol.js").KeptChange;
+export type NotifyChoice = import("./model/conversation.js").NotifyChoice;
 export type Link = import("./protocol.js").Link;
 export type Member = import("./protocol.js").Member;
 export type NewLink = import("./protocol.js").NewLink;

@@ -438,6 +438,8 @@ export type Kept = {
     custom: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq: number;
+    notify?: "unset" | "all" | "mentions" | "nothing";
+    default_notify?: "unset" | "all" | "mentions" | "nothing";
 };
 /** A change to the user's own state of a conversation. Omitted fields keep their values. */
 export type KeptChange = {
@@ -454,6 +456,7 @@ export type KeptChange = {
     custom?: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq?: number;
+    notify?: "unset" | "all" | "mentions" | "nothing";
 };
 /** A card for a link. */
 export type Link = {

@@ -64,4 +64,5 @@ export const defaultKept = () => ({
   draft: "",
   custom: {},
   cleared_seq: 0,
+  notify: "unset",
 });

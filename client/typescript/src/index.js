@@ -36,6 +36,7 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./protocol.js").Event} Event */
 /** @typedef {import("./protocol.js").Kept} Kept */
 /** @typedef {import("./protocol.js").KeptChange} KeptChange */
+/** @typedef {import("./model/conversation.js").NotifyChoice} NotifyChoice */
 /** @typedef {import("./protocol.js").Link} Link */
 /** @typedef {import("./protocol.js").Member} Member */
 /** @typedef {import("./protocol.js").NewLink} NewLink */

@@ -93,17 +93,6 @@ test("a muted chat alerts only for a mention, and a blocked member's mention doe
   assert.deepEqual(alerts, [MEI]);
 });
 
-test("a blocked member's mention shows no @ on a new device, although the server has counted it", async (t) => {
-  const { world, connect } = await begin(t);
-  const [his, hers] = [world.group("His"), world.group("Hers")];
-  world.block(OMAR);
-  for (const chat of [his, hers]) world.say(chat, OMAR, { content: "@Ana", mentions: [ANA] });
-  world.say(hers, MEI, { content: "@Ana", mentions: [ANA] });
-  const client = await connect();
-  const counts = () => [his, hers].map(({ id }) => client.conversation(id).unreadMentions).join();
-  await until("the counts", () => counts() === "0,1");
-});
-
 test("pinned and old quoted messages are stored, and the copies are removed with their messages", async (t) => {
   const { world, open, connect, watch, show, stored } = await begin(t);
   const group = world.group("Site");

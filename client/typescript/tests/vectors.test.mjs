@@ -10,7 +10,7 @@ import { Player } from "./support/vector-player.mjs";
 const FOLDER = new URL("../../vectors/engines/", import.meta.url);
 const STEP_KEYS = [
   ...["in", "restored", "welcome", "answers", "stored", "written", "pushed", "receipts", "resync", "closes", "network"],
-  ...["kept", "does", "waits_ms", "expect", "differs"],
+  ...["kept", "blocks", "does", "waits_ms", "expect", "differs"],
 ];
 
 /** A misspelt key, or a difference without a reason, must not pass unnoticed. */

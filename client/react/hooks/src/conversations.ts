@@ -56,7 +56,7 @@ export function useOpenGroups({ type }: { type?: string } = {}): OpenGroups {
 }
 
 /**
- * The unread messages of one conversation, or of all that are neither muted nor hidden. Without `id`, `type` limits the count to
+ * The unread messages of one conversation, or of all as `client.badge` counts them. Without `id`, `type` limits the count to
  * conversations of that type.
  */
 export function useUnread(id?: string, { type }: { type?: string } = {}): number {

@@ -114,7 +114,10 @@ export class Client extends ClientBase {
     preview(conversation: Conversation): import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
-    /** Unread messages without muted or hidden conversations, and without those that were deleted or have expired. */
+    /**
+     * The sum of `unreadVisible`, or of `unreadMentions` where `notify` is `mentions`. It leaves out conversations that are
+     * muted, hidden or set to `nothing`.
+     */
     get badge(): number;
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;
@@ -223,6 +226,7 @@ export class Client extends ClientBase {
     update(conversation: Conversation, change: import("../protocol.js").ConversationChange): Promise<import("./outbox.js").Outgoing>;
     /**
      * Changes how this user keeps it. It shows in `conversation.kept` at once, and reaches the user's other devices.
+     * If the server refuses `notify`, the client takes it back and emits `notifyRefused`.
      * @param {Conversation} conversation
      * @param {import("../protocol.js").KeptChange} change
      */

@@ -32,7 +32,10 @@ export type InboxParts = {
     /**
      * returns whether it fits what is known: else that is of another life
      */
-    row: (row: Row) => boolean;
+    row: (row: Row, blocks?: number) => boolean;
+    blocks?: {
+        digest: number;
+    } | undefined;
     wantsPreviews?: (() => boolean) | undefined;
     /**
      * runs before a sync from the beginning

@@ -4,8 +4,9 @@ export class Intake {
     /**
      * A row of the mailbox. Returns whether it fits what is held; where it does not, nothing is changed.
      * @param {import("../protocol.js").Row} row
+     * @param {number} [blocks] the `digest` of the block list when the row was requested
      */
-    row(row: import("../protocol.js").Row): boolean;
+    row(row: import("../protocol.js").Row, blocks?: number): boolean;
     receipt(receipt: Receipt): undefined;
     /** A restored server reuses positions for other events. */
     reset(): void;

@@ -38,4 +38,5 @@ export type KeeperParts = {
     unreadable?: Pick<import("./unreadable.js").UnreadableReports, "passing" | "released"> | undefined;
     store: import("../storage/store.js").Store;
     updated: (conversation: Conversation) => void;
+    notifyRefused: (error: import("../errors.js").CommandError, conversation: Conversation) => void;
 };

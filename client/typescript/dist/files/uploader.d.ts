@@ -14,6 +14,7 @@ export class Uploader {
         encrypts?: true;
         attachments: import("../protocol.js").Attachment[];
         link?: import("../schemas.generated.js").Link | undefined;
+        mentions?: string[] | undefined;
         content?: string | undefined;
         ciphertext?: string | undefined;
         nonce?: string | undefined;
@@ -22,7 +23,6 @@ export class Uploader {
         algorithm?: string | undefined;
         reply_to?: string | undefined;
         placeholders?: (string | null)[] | undefined;
-        mentions?: string[] | undefined;
         mentions_all?: boolean | undefined;
         forwarded_from?: import("../schemas.generated.js").ForwardedFrom | undefined;
         custom?: import("../schemas.generated.js").Custom | undefined;

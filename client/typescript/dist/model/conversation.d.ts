@@ -125,12 +125,24 @@ export class Conversation {
     get readNo(): number;
     /** How many messages are not read. */
     get unread(): number;
-    /** The same, without those that were deleted or have expired. */
+    /** The same, without those that were deleted or have expired, and in a group without those by blocked users. */
     get unreadVisible(): number;
-    /** Without those by blocked users. */
+    /** How many of `unreadVisible` mention the user, or all members. */
     get unreadMentions(): number;
-    /** Whether the server's count of mentions may include those by blocked users. */
-    get mayCountBlocked(): boolean;
+    /** Whether the counts leave out an event, because this is a group and the user blocks its sender. */
+    ignores(event: Event): boolean;
+    /** Whether `summary` was counted with another block list. */
+    get haveBlocksChanged(): boolean;
+    /**
+     * Which messages notify the user: their own choice, or else the default. `client.keep` sets it.
+     * @returns {NotifyChoice}
+     */
+    get notify(): NotifyChoice;
+    /**
+     * What it adds to the app's badge.
+     * @param {number} nowMs the server's time: `client.clock.now()`
+     */
+    badgeAt(nowMs: number): number;
     /** How this user keeps it, with changes that are still on their way. */
     get kept(): import("../schemas.generated.js").Kept;
     /** @param {number} nowMs the server's time: `client.clock.now()` */
@@ -194,8 +206,9 @@ export type Member = import("../protocol.js").Member;
 export type Role = import("../protocol.js").Role;
 export type BlockedUsers = {
     has(userId: string): boolean;
-    isEmpty: boolean;
+    digest: number;
 };
+export type NotifyChoice = "all" | "mentions" | "nothing";
 /**
  * What is kept of a conversation. Its members are not: they are asked for when somebody looks.
  */

@@ -12,17 +12,28 @@ export function outlasts({ lastSeq, message }: Summary, { joined_seq, left_seq, 
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
 /**
+ * Corrects a group's summary for a block or its end, as far as the held messages allow.
+ * @param {Conversation} conversation
+ * @param {string} me
+ * @param {import("../client/blocks.js").BlockChange} change
+ */
+export function applyBlock({ summary, log }: Conversation, me: string, { user_id: userId, blocked }: import("../client/blocks.js").BlockChange): void;
+/**
+ * Whether the counts need a new preview. The block list has changed since the last, or a message that is not held was
+ * deleted, and may have been a mention or by a blocked user.
+ */
+export function isPreviewOutdated(conversation: Conversation): boolean;
+/**
  * Whether only the unread events themselves can make the count exact. A preview may be missing, may already include a
- * deletion that came after its row, or may count messages that will disappear, or mentions by blocked users.
+ * deletion that came after its row, or may count messages that will disappear.
  */
 export function isCountUncertain(conversation: Conversation): boolean;
 /**
- * How many unread messages are still there, and how many of those mention the user.
+ * How many unread messages are still there and not ignored, and how many of those mention the user.
  * @param {Conversation} conversation
  * @param {string} me
- * @param {(sender: string) => boolean} [isBlocked]
  */
-export function unreadCounts(conversation: Conversation, me: string, isBlocked?: (sender: string) => boolean): {
+export function unreadCounts(conversation: Conversation, me: string): {
     visible: number;
     mentions: number;
 };
@@ -39,7 +50,7 @@ export type Summary = {
      */
     lastSeq: number;
     /**
-     * unread messages that were deleted or have expired
+     * unread messages that were deleted or have expired, or whose sender is blocked
      */
     gone: number;
     mentions: number;
@@ -55,6 +66,10 @@ export type Summary = {
      * when it arrived, by the server's clock
      */
     atMs?: number | undefined;
+    /**
+     * the `digest` of the block list when it was requested; -1 once the list has changed
+     */
+    blocks?: number | undefined;
     /**
      * the newest, until the window has it or a later one
      */

@@ -139,6 +139,8 @@ export function mayOpenGroup({ features, user }: Client, { conversation, may }: 
 export function mayLiftBan({ locked }: {
     locked?: boolean;
 }): boolean;
+/** The values of `notify` that a menu offers. Each is a key of the texts' section `notifyChoices`. */
+export const NOTIFY_CHOICES: readonly ["all", "mentions", "nothing"];
 export function mutedUntilMs(seconds: number, client?: Client): number;
 export type ComposerFeature = (typeof COMPOSER_FEATURES)[number];
 import type { Client } from "../index.js";

@@ -1,5 +1,6 @@
 /**
- * Whether a message that has arrived deserves an alert, if the user is not looking at its conversation.
+ * Whether a message that has arrived deserves an alert, if the user is not looking at its conversation. In a large
+ * group, a message without a mention that gets `true` starts a minute in which only mentions do.
  * @param {Client} client
  * @param {Event} message
  */

@@ -30,7 +30,7 @@ export function listView(client: Client, { archived, type, windowed }?: {
  */
 export function conversationView(client: Client, id: string): import("./view.js").View<ConversationInfo | null>;
 /**
- * The unread messages of one conversation, or of all that are neither muted nor hidden.
+ * The unread messages of one conversation, or of all as `client.badge` counts them.
  * @param {Client} client
  * @param {string} [id]
  * @param {{ type?: string }} [options] without `id`, only conversations of this type count
@@ -69,11 +69,12 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
     isOnline: boolean;
     isPreviewLoading?: boolean;
     hasFailures?: boolean;
+    isPinned: boolean;
+    isArchived: boolean;
+    notify?: import("../model/conversation.js").NotifyChoice;
     avatarUrl: string | undefined;
     type: string;
     isMuted: boolean;
-    isPinned: boolean;
-    isArchived: boolean;
     title: string | undefined;
     subtitle?: string;
     isTitleLoading?: boolean;
@@ -113,11 +114,12 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
     memberCount: number | null;
     settings: import("../schemas.generated.js").ConversationSettings;
     slowModeS: number;
+    isPinned: boolean;
+    isArchived: boolean;
+    notify?: import("../model/conversation.js").NotifyChoice;
     avatarUrl: string | undefined;
     type: string;
     isMuted: boolean;
-    isPinned: boolean;
-    isArchived: boolean;
     title: string | undefined;
     subtitle?: string;
     isTitleLoading?: boolean;

@@ -4,9 +4,14 @@
 import { userText } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
 
+/** @typedef {{ user_id: string, blocked: boolean }} BlockChange */
+
 const PAGE = 500;
 /** More are not asked for: what is sent to them is refused all the same. */
 const PAGES_MAX = 20;
+
+const digestOf = (/** @type {Set<string>} */ ids) =>
+  [...[...ids].sort().join()].reduce((sum, it) => (Math.imul(sum, 0x01000193) ^ it.charCodeAt(0)) >>> 0, 0);
 
 export class Blocks {
   #connection;
@@ -15,9 +20,11 @@ export class Blocks {
   #key;
   /** @type {Set<string>} */
   #blocked = new Set();
+  /** A hash of the list, which shows whether a stored count was made with it. 0 for the empty list. */
+  digest = 0;
 
   /**
-   * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void,
+   * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: (change?: BlockChange) => void,
    *   store?: import("../storage/store.js").Store, userKey?: string }} parts
    */
   constructor({ connection, changed, store, userKey }) {
@@ -34,26 +41,25 @@ export class Blocks {
     } catch {
       this.#blocked = new Set();
     }
+    this.digest = digestOf(this.#blocked);
   }
 
-  #replace(/** @type {Set<string>} */ blocked) {
-    const text = JSON.stringify([...blocked]);
-    if (text !== JSON.stringify([...this.#blocked])) void this.#store?.set(this.#key, text);
+  #replace(/** @type {Set<string>} */ blocked, /** @type {BlockChange | undefined} */ change = undefined) {
+    if (blocked.size === this.#blocked.size && [...blocked].every((it) => this.#blocked.has(it))) return;
+    void this.#store?.set(this.#key, JSON.stringify([...blocked]));
     this.#blocked = blocked;
-    this.#changed();
+    this.digest = digestOf(blocked);
+    this.#changed(change);
   }
 
   has(/** @type {string | number} */ userId) {
     return this.#blocked.has(userText(userId));
   }
 
-  get isEmpty() {
-    return this.#blocked.size === 0;
-  }
-
-  apply(/** @type {{ user_id: string, blocked: boolean }} */ { user_id: userId, blocked }) {
+  apply(/** @type {BlockChange} */ change) {
+    const { user_id: userId, blocked } = change;
     const all = [...this.#blocked];
-    this.#replace(new Set(blocked ? [...all, userId] : all.filter((it) => it !== userId)));
+    this.#replace(new Set(blocked ? [...all, userId] : all.filter((it) => it !== userId)), change);
   }
 
   /**
@@ -66,7 +72,9 @@ export class Blocks {
     this.apply({ user_id: userId, blocked });
   }
 
+  /** @returns {Promise<void>} */
   async load() {
+    const before = this.#blocked;
     /** @type {Set<string>} */
     const all = new Set();
     try {
@@ -78,6 +86,8 @@ export class Blocks {
         if (!page.has_more) break;
         after = page.user_ids.at(-1);
       }
+      // The pages may be older than a change that arrived meanwhile.
+      if (this.#blocked !== before) return this.load();
       this.#replace(all);
     } catch (error) {
       report("block:list", error);

@@ -240,7 +240,10 @@ export class Client extends ClientBase {
     return this.#core.inbox.isComplete ? this.#core.conversations.unread : this.#core.inbox.unreadTotal;
   }
 
-  /** Unread messages without muted or hidden conversations, and without those that were deleted or have expired. */
+  /**
+   * The sum of `unreadVisible`, or of `unreadMentions` where `notify` is `mentions`. It leaves out conversations that are
+   * muted, hidden or set to `nothing`.
+   */
   get badge() {
     return this.#core.conversations.badgeAt(this.clock.now());
   }
@@ -451,6 +454,7 @@ export class Client extends ClientBase {
 
   /**
    * Changes how this user keeps it. It shows in `conversation.kept` at once, and reaches the user's other devices.
+   * If the server refuses `notify`, the client takes it back and emits `notifyRefused`.
    * @param {Conversation} conversation
    * @param {import("../protocol.js").KeptChange} change
    */

@@ -59,7 +59,7 @@ export class Conversations {
 
   /** @param {number} nowMs the server's time */
   badgeAt(nowMs) {
-    return this.all.reduce((sum, it) => sum + (it.isHidden || it.isMutedAt(nowMs) ? 0 : it.unreadVisible), 0);
+    return this.all.reduce((sum, it) => sum + it.badgeAt(nowMs), 0);
   }
 
   get unread() {

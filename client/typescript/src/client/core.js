@@ -8,7 +8,7 @@ import { updateCopies } from "../model/copies.js";
 import { checkedUser, isDirectId, userKey } from "../model/ids.js";
 import { withCheckedLink } from "../model/link.js";
 import { isVote } from "../model/revise.js";
-import { dropOutdatedPreview } from "../model/summary.js";
+import { applyBlock, dropOutdatedPreview } from "../model/summary.js";
 import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
 import { memoryStorage, storageOf, webStorage } from "../storage/storage.js";
@@ -150,9 +150,14 @@ export class Core {
       connection,
       store,
       userKey: key,
-      changed: () => {
+      changed: (change) => {
         this.rooms?.blocksChanged();
-        void this.history.preview(this.list().filter((it) => it.mayCountBlocked));
+        for (const it of conversations.all) {
+          if (!change || !it.isGroup || !it.summary || it.unread === 0) continue;
+          applyBlock(it, me, change);
+          this.cache?.touch(it.id);
+        }
+        this.previews.recount();
         changed();
       },
     });
@@ -189,7 +194,8 @@ export class Core {
     this.previews = new Previews(this);
     this.inbox = new Inbox({
       connection,
-      row: (row) => this.intake.row(row),
+      row: (row, blocks) => this.intake.row(row, blocks),
+      blocks: this.blocks,
       wantsPreviews: () => !this.screen.isActive,
       first: () => this.previews.loadNewest(),
       reset: () => this.#reset(),
@@ -204,7 +210,10 @@ export class Core {
     const unreadable = new UnreadableReports(this, key);
     this.unreadable = unreadable;
     this.emitter.on("change", () => unreadable.changed());
-    this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, unreadable, store, updated });
+    this.keeper = new Keeper(key, {
+      ...{ connection, conversations, inbox: this.inbox, plaintext: this.plaintext, unreadable, store, updated },
+      notifyRefused: (error, conversation) => this.emitter.emit("notifyRefused", error, conversation),
+    });
     this.settings = new SettingsLoader({ connection, conversations, updated, awaitsPreview: (it) => this.previews.isPending(it) });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
     this.names = new Names(key, {

@@ -66,8 +66,9 @@ export class Intake {
   /**
    * A row of the mailbox. Returns whether it fits what is held; where it does not, nothing is changed.
    * @param {import("../protocol.js").Row} row
+   * @param {number} [blocks] the `digest` of the block list when the row was requested
    */
-  row(row) {
+  row(row, blocks) {
     const { conversations, deleted, marker, me, names, shown, touched } = this.#parts;
     if (row.deleted_seq) deleted(row.conversation_id, { seq: row.deleted_seq, isReopened: row.last_seq > row.deleted_seq });
     if (row.last_seq <= conversations.deletedSeqOf(row.conversation_id)) return true;
@@ -82,7 +83,7 @@ export class Intake {
     if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
     const { summary } = conversation;
     conversation.applyRow(row);
-    if (conversation.summary) conversation.summary.atMs = this.#parts.clock.now();
+    if (conversation.summary) Object.assign(conversation.summary, { atMs: this.#parts.clock.now(), blocks });
     // It is shown until its successor has been fetched.
     if (!row.preview && summary && outlasts(summary, row)) conversation.summary = summary;
     const newest = row.preview?.last_message;

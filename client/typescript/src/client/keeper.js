@@ -23,6 +23,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {Pick<import("./unreadable.js").UnreadableReports, "passing" | "released">} [unreadable]
  * @property {import("../storage/store.js").Store} store
  * @property {(conversation: Conversation) => void} updated
+ * @property {(error: import("../errors.js").CommandError, conversation: Conversation) => void} notifyRefused
  */
 
 const PREFIX = "tertulia.keeping";
@@ -137,6 +138,17 @@ export class Keeper {
     if (Object.keys(change).every(holds)) return;
     const { draft = "" } = change;
     if (!holds("draft")) this.#setLocalDraft(conversation, kept.draft.includes(draft) ? "" : draft);
+    this.#narrow(conversation, keeping, holds);
+  }
+
+  /**
+   * Keeps only some fields of the waiting change.
+   * @param {Conversation} conversation
+   * @param {Keeping} keeping
+   * @param {(name: string) => boolean | undefined} holds
+   */
+  #narrow(conversation, keeping, holds) {
+    const { change, base = {} } = keeping;
     const held = (/** @type {object} */ fields) => Object.fromEntries(Object.entries(fields).filter(([name]) => holds(name)));
     conversation.keeping = { ...keeping, change: held(change), base: held(base) };
     if (Object.keys(change).some(holds) || keeping.threads_read.length > 0) void this.#save(conversation);
@@ -198,12 +210,27 @@ export class Keeper {
       await patiently(() => this.#request(conversation, keeping));
     } catch (error) {
       if (asError(error).code === "lost") return;
+      if (keeping.change.notify) return this.#takeBackNotify(conversation, keeping, error);
       report("conversation:keep", error);
       // Refused for good: it holds on this device, until the server has something newer.
       conversation.keptByServer = keptAfter(conversation.keptByServer, keeping);
     }
     if (conversation.keeping?.change === keeping.change) this.#dropWaiting(conversation);
     updated(conversation);
+  }
+
+  /**
+   * The server decides who is notified, so a refused choice must not hold on this device. The other fields are sent again.
+   * @param {Conversation} conversation
+   * @param {Keeping} refused
+   * @param {unknown} error
+   */
+  #takeBackNotify(conversation, refused, error) {
+    const { keeping } = conversation;
+    if (!keeping || keeping.change.notify !== refused.change.notify) return;
+    this.#narrow(conversation, keeping, (name) => name !== "notify");
+    this.#parts.updated(conversation);
+    this.#parts.notifyRefused(/** @type {import("../errors.js").CommandError} */ (asError(error)), conversation);
   }
 
   /**

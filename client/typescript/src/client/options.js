@@ -89,6 +89,7 @@ import { globalWebSocket } from "../environment.js";
  *   acked: [item: Outgoing, event: Event],
  *   failed: [item: Outgoing],
  *   leftOut: [userIds: string[], conversation: Conversation],
+ *   notifyRefused: [error: import("../errors.js").CommandError, conversation: Conversation],
  *   deleted: [conversation: Conversation],
  *   signal: [signal: import("../protocol.js").Signal],
  *   stopped: [code: string, ban?: import("../protocol.js").Moderation],
@@ -102,6 +103,8 @@ import { globalWebSocket } from "../environment.js";
  * - `message`: somebody else's message has arrived, live or while one was away.
  * - `acked`, `failed`: what became of something in the outbox.
  * - `leftOut`: the user has created a group or added members, and these users did not get in. If nobody did, the addition has `failed`.
+ * - `notifyRefused`: the server has refused a change of `notify`, and the earlier choice applies again. With `limit_reached`,
+ *   10,000 members already get all messages.
  * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.
  * - `signal`: a member or the app has sent one.
  * - `hearts`: new hearts in an open room.

@@ -1,9 +1,10 @@
 // Fetches the previews that rows from `sync` lack, with `previews: "onScreen"`. A row that is not on screen gets one
 // only if the badge, its settings or its position in the list depend on the preview, or if its preview is outdated.
 //
-// In either mode, it asks again for a preview that the server has left out, if an unread count depends on it, and
-// for one whose count is old, because retention removes messages without an event.
+// In either mode, it asks again for a preview that the server has left out, if an unread count depends on it. It also
+// asks for one whose count is outdated, as by a block, or old, because retention removes messages without an event.
 
+import { isPreviewOutdated } from "../model/summary.js";
 import { PageSize } from "./page-size.js";
 import { patiently, report } from "./patience.js";
 
@@ -126,7 +127,8 @@ export class Previews {
   #inDoubt() {
     const { clock, conversations } = this.#core;
     const nowMs = clock.now();
-    const isInDoubt = (/** @type {Conversation} */ it) => !isCounted(it) || isCountOld(it, nowMs);
+    const isInDoubt = (/** @type {Conversation} */ it) =>
+      !isCounted(it) || isPreviewOutdated(it) || isCountOld(it, nowMs);
     return conversations.all.filter((it) => it.exists && isInDoubt(it) && !this.isPending(it));
   }
 
@@ -140,12 +142,13 @@ export class Previews {
 
   /** @returns {Promise<{ conversations: Row[], has_more: boolean } | undefined>} */
   async #fetch(/** @type {object} */ query) {
-    const { inbox, intake, screen } = this.#core;
+    const { blocks, inbox, intake, screen } = this.#core;
+    const { digest } = blocks;
     try {
       const page = await patiently(() => this.#size.request("conversation:previews", query));
       // A row that contradicts the client's events means that the server was restored from a backup. `sync` handles
       // that.
-      if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row))) void inbox.sync();
+      if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row, digest))) void inbox.sync();
       screen.update();
       this.#core.changed();
       return page;

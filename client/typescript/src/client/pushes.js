@@ -1,5 +1,6 @@
 // Applies the server's pushes to the client's state.
 
+import { isPreviewOutdated } from "../model/summary.js";
 import { patiently, report } from "./patience.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
@@ -42,6 +43,7 @@ export function took(/** @type {Core} */ core, /** @type {Event} */ event) {
  */
 export function arrived(core, conversation, events) {
   core.screen.changed(conversation);
+  if (isPreviewOutdated(conversation)) core.previews.recount();
   for (const event of events.filter(({ seq }) => seq > conversation.goneSeq)) {
     if (event.kind === "message" && event.sender_id !== core.userId) core.emitter.emit("message", event, conversation);
   }

@@ -13,7 +13,8 @@ import { applyPreview, isCounted, unreadCounts } from "./summary.js";
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Member} Member */
 /** @typedef {import("../protocol.js").Role} Role */
-/** @typedef {{ has(userId: string): boolean, isEmpty: boolean }} BlockedUsers */
+/** @typedef {{ has(userId: string): boolean, digest: number }} BlockedUsers */
+/** @typedef {"all" | "mentions" | "nothing"} NotifyChoice */
 
 /**
  * What is kept of a conversation. Its members are not: they are asked for when somebody looks.
@@ -239,19 +240,45 @@ export class Conversation {
     return this.isMember ? Math.max(0, this.newestNo - this.#readCount) : 0;
   }
 
-  /** The same, without those that were deleted or have expired. */
+  /** The same, without those that were deleted or have expired, and in a group without those by blocked users. */
   get unreadVisible() {
     return unreadCounts(this, this.#me).visible;
   }
 
-  /** Without those by blocked users. */
+  /** How many of `unreadVisible` mention the user, or all members. */
   get unreadMentions() {
-    return unreadCounts(this, this.#me, (sender) => this.isGroup && Boolean(this.#blocks?.has(sender))).mentions;
+    return unreadCounts(this, this.#me).mentions;
   }
 
-  /** Whether the server's count of mentions may include those by blocked users. */
-  get mayCountBlocked() {
-    return this.isGroup && this.#blocks?.isEmpty === false && Boolean(this.summary?.mentions);
+  /** Whether the counts leave out an event, because this is a group and the user blocks its sender. */
+  ignores(/** @type {Event} */ event) {
+    return this.isGroup && Boolean(this.#blocks?.has(event.sender_id));
+  }
+
+  /** Whether `summary` was counted with another block list. */
+  get haveBlocksChanged() {
+    return this.isGroup && (this.summary?.blocks ?? 0) !== (this.#blocks?.digest ?? 0);
+  }
+
+  /**
+   * Which messages notify the user: their own choice, or else the default. `client.keep` sets it.
+   * @returns {NotifyChoice}
+   */
+  get notify() {
+    const { notify = "unset", default_notify: byDefault = "unset" } = this.kept;
+    if (notify !== "unset") return notify;
+    if (this.follows) return "all";
+    if (byDefault !== "unset") return byDefault;
+    return this.kind === "large_group" ? "mentions" : "all";
+  }
+
+  /**
+   * What it adds to the app's badge.
+   * @param {number} nowMs the server's time: `client.clock.now()`
+   */
+  badgeAt(nowMs) {
+    if (this.isHidden || this.isMutedAt(nowMs) || this.notify === "nothing") return 0;
+    return this.notify === "mentions" ? this.unreadMentions : this.unreadVisible;
   }
 
   /** How this user keeps it, with changes that are still on their way. */

@@ -288,6 +288,9 @@ export async function removeConversation(client, conversation) {
   await client.keep(conversation, { hidden_seq: seq, cleared_seq: seq });
 }
 
+/** The values of `notify` that a menu offers. Each is a key of the texts' section `notifyChoices`. */
+export const NOTIFY_CHOICES = /** @type {const} */ (["all", "mentions", "nothing"]);
+
 /**
  * The value of `muted_until_ms` for one of `MUTE_SECONDS`.
  * @param {number} seconds

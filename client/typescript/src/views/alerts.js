@@ -3,24 +3,35 @@
 import { mentionsUser } from "../model/mentions.js";
 import { isDeleted } from "./deleted.js";
 
-/** @import { Client, Event } from "../index.js" */
+/** @import { Client, Conversation, Event } from "../index.js" */
 /** @import { QuietHours } from "../push/push.js" */
 
 /** Only a message younger than this causes an alert. Older ones come from catching up, and the list shows them. */
 const FRESH_MS = 60_000;
+const LARGE_GROUP_PAUSE_MS = 60_000;
 const MINUTES_PER_DAY = 1_440;
 
+/** @type {WeakMap<Conversation, Pick<Event, "id" | "created_at_ms">>} each large group's last alert without a mention */
+const lastAlerts = new WeakMap();
+
 /**
- * Whether a message that has arrived deserves an alert, if the user is not looking at its conversation.
+ * Whether a message that has arrived deserves an alert, if the user is not looking at its conversation. In a large
+ * group, a message without a mention that gets `true` starts a minute in which only mentions do.
  * @param {Client} client
  * @param {Event} message
  */
 export function deservesAlert(client, message) {
   const conversation = client.conversation(message.conversation_id);
   const isNews = !client.isMine(message) && !message.silent && client.clock.now() - message.created_at_ms < FRESH_MS;
-  if (!conversation || !isNews || isAlertOver(client, message)) return false;
-  const isQuiet = conversation.isMutedAt(client.clock.now()) || conversation.kind === "large_group";
-  return !isQuiet || mentionsUser(message, client.userId);
+  if (!conversation || !isNews || conversation.notify === "nothing" || isAlertOver(client, message)) return false;
+  if (mentionsUser(message, client.userId)) return true;
+  if (conversation.notify === "mentions" || conversation.isMutedAt(client.clock.now())) return false;
+  if (conversation.kind !== "large_group") return true;
+  const { id, created_at_ms } = message;
+  const last = lastAlerts.get(conversation);
+  if (last && created_at_ms - last.created_at_ms < LARGE_GROUP_PAUSE_MS) return id === last.id;
+  lastAlerts.set(conversation, { id, created_at_ms });
+  return true;
 }
 
 /**

@@ -70,7 +70,7 @@ export function conversationView(client, id) {
 }
 
 /**
- * The unread messages of one conversation, or of all that are neither muted nor hidden.
+ * The unread messages of one conversation, or of all as `client.badge` counts them.
  * @param {Client} client
  * @param {string} [id]
  * @param {{ type?: string }} [options] without `id`, only conversations of this type count
@@ -96,10 +96,8 @@ export const hasType = (/** @type {Conversation} */ { settings }, /** @type {str
  * @param {ExpireAt} expireAt
  */
 function badgeOf(client, conversations, expireAt) {
-  return conversations.reduce(
-    (sum, it) => sum + (it.isHidden || isMuted(client, it, expireAt) ? 0 : it.unreadVisible),
-    0,
-  );
+  const nowMs = client.clock.now();
+  return conversations.reduce((sum, it) => sum + (isMuted(client, it, expireAt) ? 0 : it.badgeAt(nowMs)), 0);
 }
 
 /**
@@ -137,12 +135,15 @@ function titlesOf(client, conversation) {
 function headOf(client, conversation, expireAt) {
   const { id, kind, isGroup, isNotes, peerId, kept, settings } = conversation;
   const peer = peerId === null ? undefined : client.profileOf(peerId);
+  /** @type {{ notify?: import("../model/conversation.js").NotifyChoice }} which messages notify, unless it is muted */
+  const choice = { notify: conversation.notify };
   return {
     ...{ id, conversation, kind, isGroup, isNotes, peerId },
     ...titlesOf(client, conversation),
     avatarUrl: settings.picture_url || peer?.avatar_url,
     type: settings.type,
     isMuted: isMuted(client, conversation, expireAt),
+    ...choice,
     isPinned: kept.pinned,
     isArchived: kept.archived,
   };

@@ -14,7 +14,7 @@ import { ANA, LUCIA, MEI, OMAR } from "./world.mjs";
 const TABLE = `
 rule       bubble row mention count badge search quote pin alert alertText typing spoken
 none       yes    yes yes     yes   yes   yes    yes   yes yes   yes       yes    yes
-block      no     no  no      yes   yes   no     no    no  no    no        no     no
+block      no     no  no      no    no    no     no    no  no    no        no     no
 deletion   no     no  no      no    no    no     no    no  no    no        yes    no
 expiry     no     no  no      no    no    no     no    no  no    no        yes    no
 clearing   no     no  no      no    no    no     no    no  no    no        yes    no

@@ -157,6 +157,10 @@ export class Player {
     for (const event of [...written, ...pushed]) this.#receive(server.push(id, event));
     for (const receipt of receipts) this.#receive({ type: "dm:receipt", data: { conversation_id: id, ...receipt } });
     if (step.kept) this.#receive({ type: "conversation:kept", data: { conversation_id: id, kept: step.kept } });
+    for (const data of step.blocks ?? []) {
+      server.blocked[data.blocked ? "add" : "delete"](data.user_id);
+      this.#receive({ type: "block:changed", data });
+    }
     if (step.resync) this.#receive({ type: "resync", data: { reason: "overflow" } });
     if (step.closes) this.#close(step.closes);
     if (step.network === undefined) return;

@@ -10,7 +10,6 @@ const EMPTY_REPLIES = {
   "profile:get": { users: [] },
   "profile:sync": { changed: [] },
   "presence:subscribe": { users: [] },
-  "block:list": { user_ids: [], has_more: false },
   "stream:list": { streams: [] },
   "conversation:members": { members: [], has_more: false },
   "conversation:keep": { kept: { version: 1 } },
@@ -47,6 +46,7 @@ export class Server {
   #tempIds = new Map();
   welcome = {};
   answers = {};
+  blocked = new Set();
   /** What the client has done in this step, under the key that a vector uses to expect it. */
   heard = {};
 
@@ -124,6 +124,7 @@ export class Server {
   #execute(type, data) {
     if (type in EMPTY_REPLIES) return EMPTY_REPLIES[type];
     if (type === "hello") return this.#welcome();
+    if (type === "block:list") return { user_ids: [...this.blocked], has_more: false };
     if (type === "sync") return this.#sync(data.rev);
     const id = data.conversation_id ?? DIRECT;
     const log = this.#log(id);

@@ -38,7 +38,7 @@ export class World {
     this.server.stop();
   }
 
-  /** A group that Ana is a member of. Its log is empty. */
+  /** A group that Ana is a member of. Its log is empty. Set its `row` to override fields of its row. */
   group(name, settings = {}) {
     const fields = { name, settings: { seq: 0, ...settings }, readSeq: 0, kept: { version: 0 } };
     return Object.assign(this.server.conversation(newUlid(), [ANA, OMAR, MEI, LUCIA, MAX]), fields);
@@ -79,9 +79,9 @@ export class World {
     this.server.push(ANA, "conversation:kept", { conversation_id: chat.id, kept: chat.kept });
   }
 
-  block(userId) {
-    this.blocked.push(userId);
-    this.server.push(ANA, "block:changed", { user_id: userId, blocked: true });
+  block(userId, blocked = true) {
+    this.blocked = blocked ? [...this.blocked, userId] : this.blocked.filter((it) => it !== userId);
+    this.server.push(ANA, "block:changed", { user_id: userId, blocked });
   }
 
   typing(chat, userId, typing = true) {
@@ -91,16 +91,22 @@ export class World {
   #answer(type, data) {
     const chat = this.server.conversations.get(data?.conversation_id);
     const all = () => [...this.server.conversations.values()].filter((it) => it.events.length > 0);
+    const rowsOf = (chats) => chats.map((it) => rowOf(it, this.blocked));
     switch (type) {
       case "hello":
         // The scripted server uses the token as the user's id.
         return void (data.token = ANA);
       case "sync":
         return ok({
-          conversations: all().map(rowOf),
+          conversations: rowsOf(all()),
           rev: this.server.mailbox(ANA).rev,
           has_more: false,
           unread_total: 0,
+        });
+      case "conversation:previews":
+        return ok({
+          conversations: rowsOf(all().filter((it) => data.conversation_ids?.includes(it.id))),
+          has_more: false,
         });
       case "profile:get":
         return ok({ users: this.profiles.filter((it) => data.user_ids.includes(it.user_id)) });
@@ -147,21 +153,22 @@ export class World {
 
 const memberOf = (id) => ({ user_id: id, role: "admin", joined_seq: 1, delivered_seq: 0, read_seq: 0 });
 
-/** As on a cluster, the preview counts the mentions by blocked users too. */
-function rowOf({ id, name, peer, events, readSeq, settings, kept }) {
+function rowOf({ id, name, peer, events, readSeq, settings, kept, row }, blocked) {
   const last = events.at(-1);
   const messages = events.filter((it) => it.kind === "message");
   const unread = messages.filter((it) => it.seq > readSeq);
+  const visible = unread.filter((it) => !it.deleted_at_ms && (peer || !blocked.includes(it.sender_id)));
   const preview = {
     last_message: messages.at(-1),
-    unread_visible: unread.length,
-    unread_mentions: unread.filter((it) => it.mentions?.includes(ANA)).length,
+    unread_visible: visible.length,
+    unread_mentions: visible.filter((it) => it.mentions?.includes(ANA)).length,
   };
   return {
     ...{ conversation_id: id, kind: peer ? "direct" : "group", peer_id: peer, name, joined_seq: 1, kept, preview },
     ...{ last_seq: last.seq, last_event_id: last.id, last_at_ms: last.created_at_ms, last_message_no: last.message_no },
     ...{ read_seq: readSeq, unread: unread.length, settings_seq: settings.seq },
     ...{ others_delivered_seq: last.seq, others_read_seq: last.seq },
+    ...row,
   };
 }
 

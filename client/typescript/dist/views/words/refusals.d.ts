@@ -16,6 +16,7 @@ export function profileErrorText(t: Words, error: unknown, { name, avatar_url: p
  */
 export function failureText(client: Client, t: Words, { type, data, reason, conversationId }: Outgoing): string;
 export function joinErrorText(t: Words, error: unknown): string;
+export function notifyErrorText(t: Words, error: unknown): string;
 export function leftOutText(client: Client, t: Words, userIds: string[]): string;
 import type { Words } from "./values.js";
 import type { Client } from "../../index.js";

@@ -78,6 +78,18 @@ export function lineText(client: Names, t: Words, { event, events }: {
  * @param {unknown} error or the `reason` of something that was not sent
  */
 export function errorText(t: Words, error: unknown): string;
+/**
+ * Why not all of a chat's messages notify, for a mark in the list. Empty if they do.
+ * @param {{ muted: string, notifyMarks: Record<"mentions" | "nothing", string> }} t
+ * @param {{ isMuted: boolean, notify?: import("../../index.js").NotifyChoice }} chat
+ */
+export function quietText(t: {
+    muted: string;
+    notifyMarks: Record<"mentions" | "nothing", string>;
+}, { isMuted, notify }: {
+    isMuted: boolean;
+    notify?: import("../../index.js").NotifyChoice;
+}): string;
 export function votersText(client: Names, t: Words, { voters }: import("../polls/count.js").PollOption): string;
 export function pinnedTexts(t: Words, { message, number, count }: import("../pins.js").PinnedBar): {
     title: string;

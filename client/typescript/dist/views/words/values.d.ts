@@ -100,7 +100,7 @@ export namespace TEXT_VALUES {
 export type Person = string | null;
 export type Unit = "week" | "day" | "hour" | "minute" | "second";
 export type Sentences = { [Key in keyof typeof TEXT_VALUES]: (...values: Parameters<(typeof TEXT_VALUES)[Key]>) => string; };
-export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes" | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone";
+export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes" | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone" | "notifyLimit";
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  */

@@ -35,6 +35,13 @@ export function profileErrorText(t, error, { name, avatar_url: picture }) {
 export const joinErrorText = (t, error) => reworded(t, error, { forbidden: t.joinForbidden, not_found: t.joinGone });
 
 /**
+ * For the client's event `notifyRefused`.
+ * @param {Words} t
+ * @param {unknown} error
+ */
+export const notifyErrorText = (t, error) => reworded(t, error, { limit_reached: t.notifyLimit });
+
+/**
  * For the client's event `leftOut`.
  * @param {Client} client
  * @param {Words} t

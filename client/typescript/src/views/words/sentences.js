@@ -226,3 +226,13 @@ export function errorText(t, error) {
   const what = (kind === "sanctioned" && conversationId && t.sanctionedHere) || (known.get(kind) ?? t.errors.refused);
   return [what, untilMs && t.until(t.format.exact(untilMs)), isolated(reason)].filter(Boolean).join(" ");
 }
+
+/**
+ * Why not all of a chat's messages notify, for a mark in the list. Empty if they do.
+ * @param {{ muted: string, notifyMarks: Record<"mentions" | "nothing", string> }} t
+ * @param {{ isMuted: boolean, notify?: import("../../index.js").NotifyChoice }} chat
+ */
+export function quietText(t, { isMuted, notify = "all" }) {
+  if (isMuted && notify !== "nothing") return t.muted;
+  return notify === "all" ? "" : t.notifyMarks[notify];
+}

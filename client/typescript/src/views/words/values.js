@@ -81,7 +81,7 @@ export const TEXT_VALUES = {
  * @typedef {"you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage"
  *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"
  *   | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"
- *   | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone"} Label
+ *   | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone" | "notifyLimit"} Label
  */
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
