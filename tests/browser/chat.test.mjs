@@ -588,6 +588,21 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await guest.waitForFunction(() => document.activeElement !== document.body);
   });
 
+  test("the menu shows and changes which messages notify, on all of the user's devices", async (context) => {
+    const { ana, page } = await ofAnaAndBruno(context);
+    const otherDevice = await pageOf(context, ana);
+    for (const [from, to, mark] of [
+      ["All messages", "Mentions only", "Only mentions notify"],
+      ["Mentions only", "Nothing", "Notifications are off"],
+    ]) {
+      await page.getByTestId("conversation-menu").click();
+      await page.getByRole("menuitem", { name: new RegExp(`^Notify me of\\s*${from}`) }).click();
+      await page.getByRole("menuitemradio", { name: from, checked: true }).waitFor();
+      await page.getByRole("menuitemradio", { name: to, checked: false }).click();
+      await rowOf(otherDevice, "Bruno").getByRole("img", { name: mark }).waitFor();
+    }
+  });
+
   test("the browser notifies of a conversation that is not open, unless it is muted", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context, { permissions: ["notifications"] });
     await page.getByTestId("settings").click();

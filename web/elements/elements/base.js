@@ -264,7 +264,7 @@ export class TertuliaElement extends Base {
   }
 
   /**
-   * The unread messages of all conversations that are neither muted nor hidden, or of the badge's `conversation-id`.
+   * The unread messages of all conversations, as the client's `badge` counts them, or of the badge's `conversation-id`.
    * @returns {number}
    */
   get count() {

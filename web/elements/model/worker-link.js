@@ -218,7 +218,8 @@ export class WorkerLink {
     }
     this.#expected = expected;
     if (!client.isCaughtUp) return;
-    const muted = client.list().flatMap((it) => (it.kept.muted_until_ms > Date.now() ? it.id : []));
+    const nowMs = client.clock.now();
+    const muted = client.list().flatMap((it) => (it.isMutedAt(nowMs) || it.notify === "nothing" ? it.id : []));
     const recipient = await read("recipient");
     if (recipient?.userId === client.userId && String(recipient.muted) !== String(muted.sort()))
       await write("recipient", { ...recipient, muted });

@@ -1,6 +1,6 @@
 // The list of conversations. It is one stop for the Tab key; arrow keys move in it.
 
-import { previewLeadOf, summaryOf, typingText } from "../tertulia-client/views/index.js";
+import { previewLeadOf, quietText, summaryOf, typingText } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { KeyedList, button, focusNear, h, iconButton, redraw, setText } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
@@ -151,7 +151,7 @@ function row(app, { conversation }, isOpen) {
   const update = (/** @type {ConversationRow} */ chat) => {
     // A conversation that was deleted and opened again is a new object with the same id.
     ({ conversation } = chat);
-    const { id, peerId, isGroup, isNotes, unread, preview: newest, atMs, isMuted: muted } = chat;
+    const { id, peerId, isGroup, isNotes, unread, preview: newest, atMs } = chat;
     const { isPinned, isMarkedUnread } = chat;
     const { settings } = conversation;
     const title = titleOf(client, conversation);
@@ -166,10 +166,11 @@ function row(app, { conversation }, isOpen) {
     setText(time, atMs ? words.format.short(atMs) : "");
     const message = newest?.type === "message" ? newest : null;
     const hasOlderFailure = chat.hasFailures && message?.progress !== "failed";
-    redraw(marks, [isPinned, muted, settings.closed, hasOlderFailure], () => [
+    const quiet = quietText(t, chat);
+    redraw(marks, [isPinned, quiet, settings.closed, hasOlderFailure], () => [
       hasOlderFailure && tick("failed"),
       settings.closed && mark(t.web.closed, icons.lock),
-      muted && mark(t.muted, icons.bellOff),
+      quiet && mark(quiet, icons.bellOff),
       isPinned && mark(t.pinned, icons.pin),
     ]);
     const typing = typingText(client, words, chat, chat.typing);
@@ -184,7 +185,7 @@ function row(app, { conversation }, isOpen) {
     mention.hidden = chat.mentions === 0;
     badge.hidden = count.hidden = unread === 0 && !isMarkedUnread;
     open.classList.toggle("has-unread", unread > 0 || isMarkedUnread);
-    badge.classList.toggle("muted", muted);
+    badge.classList.toggle("muted", quiet !== "");
     badge.ariaLabel = unread > 0 ? format(t.unread, { count: unread }) : t.markedUnread;
     setText(count, badgeText(unread));
   };

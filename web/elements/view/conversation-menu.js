@@ -4,6 +4,7 @@ import { infoOf } from "../model/rights.js";
 import { offersEncryption } from "../model/session.js";
 import {
   MUTE_SECONDS,
+  NOTIFY_CHOICES,
   conversationActions,
   leaveHintOf,
   markAsRead,
@@ -25,7 +26,7 @@ import { blockItem, reportItem } from "./message-menu.js";
  */
 function keepItems({ client, go }, conversation, anchor) {
   if (conversation.isOnlyWatched) return [];
-  const { isPinned: pinned, isArchived: archived, isMuted: muted } = infoOf(client, conversation);
+  const { isPinned: pinned, isArchived: archived, isMuted: muted, notify = "all" } = infoOf(client, conversation);
   const keep = (/** @type {import("../tertulia-client/index.js").KeptChange} */ change) => () =>
     attempt(client.keep(conversation, change));
   const markUnread = () => {
@@ -38,6 +39,16 @@ function keepItems({ client, go }, conversation, anchor) {
     run: () => client.keep(conversation, { muted_until_ms: mutedUntilMs(seconds, client) }),
   });
   const mute = () => openMenu(anchor, t.mute, ...MUTE_SECONDS.map(muteFor).map(menuItem));
+  const choiceItem = (/** @type {typeof notify} */ id) => {
+    const item = menuItem({
+      id,
+      label: t.notifyChoices[id],
+      icon: id === notify ? "check" : "",
+      run: keep({ notify: id }),
+    });
+    return Object.assign(item, { role: "menuitemradio", ariaChecked: String(id === notify) });
+  };
+  const chooseNotify = () => openMenu(anchor, t.notify, ...NOTIFY_CHOICES.map(choiceItem));
   const remove = () =>
     confirmed({ title: t.deleteChatTitle, text: t.clearHint, action: t.delete }, () => {
       if (client.shown === conversation) go(null);
@@ -47,6 +58,7 @@ function keepItems({ client, go }, conversation, anchor) {
   return [
     menuEntry(pinned ? "unpin" : "pin", "pin", keep({ pinned: !pinned }), { testid: "menu-pin" }),
     muted ? menuEntry("unmute", "bell", keep({ muted_until_ms: 0 })) : menuEntry("mute", "bellOff", mute),
+    menuEntry("notify", "bell", chooseNotify, { detail: t.notifyChoices[notify] }),
     allowed.markRead
       ? menuEntry("markRead", "eye", () => markAsRead(client, conversation))
       : menuEntry("markUnread", "eye", markUnread),

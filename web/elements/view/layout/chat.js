@@ -1,7 +1,7 @@
 // The list and one conversation: side by side, one at a time in a narrow box, or only one of the two.
 
 import { isLive } from "../../options.js";
-import { leftOutText, lookUpView, summaryOfEvent } from "../../tertulia-client/views/index.js";
+import { leftOutText, notifyErrorText, lookUpView, summaryOfEvent } from "../../tertulia-client/views/index.js";
 import { announce, attempt, toast } from "../../ui/announce.js";
 import { confirmed, hasDialog } from "../../ui/dialog.js";
 import { composes, h } from "../../ui/dom.js";
@@ -63,6 +63,7 @@ export class ChatView {
       client.on("message", (message, it) => this.#arrived(message, it)),
       client.on("watched", (message, it) => it.room?.isCrowded || this.#arrived(message, it)),
       client.on("leftOut", (userIds) => toast(leftOutText(client, words, userIds))),
+      client.on("notifyRefused", (error) => toast(notifyErrorText(words, error))),
       client.on("deleted", (it) => it === this.#open?.conversation && toast(t.web.chatDeleted)),
       () => this.#open?.close(),
       () => this.#endLookUp?.(),

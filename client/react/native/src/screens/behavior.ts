@@ -12,6 +12,8 @@ export interface MenuEntry {
   icon?: IconName;
   detail?: string;
   isDanger?: boolean;
+  /** For one of several choices: whether it applies now. */
+  isChecked?: boolean;
   /** A rejection is shown to the user. */
   run: () => unknown;
 }

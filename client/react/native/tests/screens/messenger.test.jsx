@@ -250,6 +250,29 @@ test("whoever adds members sees who was left out", async () => {
   await screen.findByText(/Omar.* could not be added\. Send an invitation/);
 });
 
+test("the details show and change which messages notify, and say why a choice was refused", async () => {
+  server.write("omar", "ana", "Hello");
+  await show(<Messenger />);
+  await press(/^Omar/);
+  server.intercept = (type, { change }) => {
+    if (type !== "conversation:keep") return undefined;
+    if (change.notify === "all") return { error: { code: "limit_reached", retryable: false } };
+    return { reply: ["ok", { kept: { version: 1, ...change } }] };
+  };
+  await press(/details/i);
+  await press(/Notify me of.*All messages/);
+  await fireEvent.press(await screen.findByRole("checkbox", { name: "Nothing", checked: false }));
+  await until("the choice", () => client.direct("omar").keptByServer.notify === "nothing");
+  await press(/Notify me of.*Nothing/);
+  await screen.findByRole("checkbox", { name: "Nothing", checked: true });
+  await fireEvent.press(screen.getByRole("checkbox", { name: "All messages" }));
+  await screen.findByText(/^Too many members/);
+  await screen.findByRole("button", { name: /Notify me of.*Nothing/ });
+  await pressBack();
+  await pressBack();
+  await labelled(/^Omar, .*Notifications are off/);
+});
+
 function encrypt({ conversation_id: id }) {
   const log = server.conversation(id);
   server.commit(log, "omar", { kind: "updated", settings: { seq: log.events.length + 1, encryption_on: true } });

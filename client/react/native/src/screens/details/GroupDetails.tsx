@@ -101,6 +101,7 @@ function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsP
   const allowed = conversationActions(client, conversation);
   return offered({ type: "details", conversation }, [
     ...(exists ? [onSearch && entry("search", "search", onSearch), keeping.mute, keeping.pin, keeping.archive] : []),
+    exists && keeping.notify,
     exists && onMedia && entry("mediaAndFiles", "photo", onMedia),
     isGroup && may.change && entry("rename", "pencil", rename),
     isGroup && may.change && entry("describe", "info", describe),

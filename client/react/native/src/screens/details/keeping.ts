@@ -3,6 +3,7 @@
 import type { KeptChange } from "tertulia-client";
 import {
   MUTE_SECONDS,
+  NOTIFY_CHOICES,
   conversationActions,
   leaveHintOf,
   mutedUntilMs,
@@ -15,18 +16,25 @@ import { useTexts } from "../words/context";
 
 export function useKeeping() {
   const [t, client, { choose, danger, entry }] = [useTexts(), useClient(), useDialogs()];
-  return ({ conversation, isPinned, isMuted, isArchived }: ConversationInfo | ConversationRow) => {
+  return ({ conversation, isPinned, isMuted, isArchived, notify = "all" }: ConversationInfo | ConversationRow) => {
     const keep = (change: KeptChange) => client.keep(conversation, change);
     const times = MUTE_SECONDS.map((seconds) => ({
       id: String(seconds),
       label: seconds === Infinity ? t.muteAlways : t.format.duration(seconds),
       run: () => keep({ muted_until_ms: mutedUntilMs(seconds, client) }),
     }));
+    const choices = NOTIFY_CHOICES.map((id) => ({
+      id,
+      label: t.notifyChoices[id],
+      isChecked: id === notify,
+      run: () => keep({ notify: id }),
+    }));
     return {
       pin: entry(isPinned ? "unpin" : "pin", "pin", () => keep({ pinned: !isPinned })),
       mute: isMuted
         ? entry("unmute", "bell", () => keep({ muted_until_ms: 0 }))
         : entry("mute", "bellOff", () => choose(t.mute, times)),
+      notify: { ...entry("notify", "bell", () => choose(t.notify, choices)), detail: t.notifyChoices[notify] },
       archive: entry(isArchived ? "unarchive" : "archive", "archive", () => keep({ archived: !isArchived })),
       remove:
         conversationActions(client, conversation).remove &&

@@ -1,6 +1,6 @@
 import { Pressable, Text as Span, View } from "react-native";
 import { truncate } from "tertulia-client/text";
-import { filesOf, previewLeadOf, subtitleOf, summaryOf, titleOf, typingText } from "tertulia-client/views";
+import { filesOf, previewLeadOf, quietText, subtitleOf, summaryOf, titleOf, typingText } from "tertulia-client/views";
 import { useClientValue, type ConversationRow } from "tertulia-react";
 
 import { FileIcon } from "../message/FileIcon";
@@ -24,7 +24,8 @@ export interface ConversationItemProps {
 
 export const ConversationItem = part("ConversationItem", function ConversationItem({ chat, time, onPress, onMenu }) {
   const [t, styles, isLarge] = [useTexts(), useStyles(), useHasLargeText()];
-  const { unread, mentions, isMuted, isPinned, isMarkedUnread, isOnline } = chat;
+  const { unread, mentions, isPinned, isMarkedUnread, isOnline } = chat;
+  const quiet = quietText(t, chat);
   const { typing, lead } = useClientValue((client) => ({
     typing: typingText(client, t, chat, chat.typing),
     lead: chat.preview || chat.isPreviewLoading ? previewLeadOf(client, t, chat) : t.noMessages,
@@ -39,7 +40,7 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
     chat.hasFailures && progress !== "failed" && t.failed,
     mentions > 0 && t.mentioned,
     isMarkedUnread && t.markedUnread,
-    isMuted && t.muted,
+    quiet,
     isPinned && t.pinned,
     isOnline && t.online,
   ];
@@ -60,7 +61,7 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
           <Text bold numberOfLines={isLarge ? 2 : 1} style={!isLarge && layout.fill}>
             {title}
           </Text>
-          <Text size="tiny" tone={unread > 0 && !isMuted ? "accent" : "quiet"}>
+          <Text size="tiny" tone={unread > 0 && !quiet ? "accent" : "quiet"}>
             {time}
           </Text>
         </View>
@@ -77,10 +78,10 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
             {text}
           </Text>
           {chat.hasFailures && progress !== "failed" && <Icon name="warning" size={16} tone="bad" />}
-          {isMuted && <Icon name="bellOff" size={16} />}
+          {!!quiet && <Icon name="bellOff" size={16} />}
           {isPinned && <Icon name="pin" size={16} />}
           {mentions > 0 && <Badge value="@" />}
-          {(unread > 0 || isMarkedUnread) && <Badge value={unread || ""} isQuiet={isMuted && unread > 0} />}
+          {(unread > 0 || isMarkedUnread) && <Badge value={unread || ""} isQuiet={!!quiet && unread > 0} />}
         </View>
       </View>
     </Pressable>

@@ -3,7 +3,7 @@
 import { createContext, useContext, useEffect, useMemo, useState, type ReactNode } from "react";
 import { AccessibilityInfo, Animated, BackHandler, Keyboard, Platform, View } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
-import { leftOutText } from "tertulia-client/views";
+import { leftOutText, notifyErrorText } from "tertulia-client/views";
 import { useClient, useClientEvent } from "tertulia-react";
 
 import { part } from "../parts";
@@ -92,6 +92,7 @@ export function OverlayHost({ children }: { children: ReactNode }) {
   const client = useClient();
   useEffect(() => () => setShown(null), [client]);
   useClientEvent("leftOut", (userIds) => overlay.toast(leftOutText(client, t, userIds)));
+  useClientEvent("notifyRefused", (error) => overlay.toast(notifyErrorText(t, error)));
   const directed = useDirected(layout.cover);
   return (
     <OverlayContext value={overlay}>
