@@ -241,3 +241,24 @@ test("in a list of 2,000, a message draws only the rows in view, and its row kee
   await page.keyboard.press("ArrowDown");
   assert.equal(await focused(), "Job 1999");
 });
+
+test("a newcomer sees that only mentions notify, and why all messages cannot", async (t) => {
+  const world = await newWorld(t);
+  prepare(world).kept = { version: 1, notify: "mentions" };
+  const usual = world.server.intercept;
+  world.server.intercept = (type, data) =>
+    data?.change?.notify === "all" ? { error: { code: "limit_reached", retryable: false } } : usual(type, data);
+  const page = await openMessenger(t, world);
+  await openConversation(page, GROUP);
+  const pick = async (name) => {
+    await page.getByTestId("conversation-menu").click();
+    await page.getByRole("menuitem", { name: /^Notify me of\s*Mentions only/ }).click();
+    await page.getByRole("menuitemradio", { name: "Mentions only", checked: true }).waitFor();
+    await page.getByRole("menuitemradio", { name, checked: false }).click();
+  };
+  await pick("All messages");
+  await page.getByText(/^Too many members/).waitFor();
+  await rowOf(page, GROUP).getByRole("img", { name: "Only mentions notify" }).waitFor();
+  await pick("Nothing");
+  await rowOf(page, GROUP).getByRole("img", { name: "Notifications are off" }).waitFor();
+});
