@@ -45,7 +45,8 @@ BEGIN
             SELECT * FROM unnest(m_slot, m_conversation, m_user, m_role, m_joined, m_left)
             ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
                 role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq, follows_until_ms = NULL,
-                first_seq = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.first_seq END;
+                first_seq = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.first_seq END,
+                listens = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.listens END;
         INSERT INTO involvement SELECT * FROM unnest(m_slot, m_user, m_conversation) ON CONFLICT DO NOTHING;
     END IF;
     IF cardinality(e_slot) > 0 THEN

@@ -55,6 +55,7 @@ use crate::{
         schedule, search,
     },
     jobs::{
+        bulletins::{self, BulletinParts},
         notify::{self, NotifyParts, PendingSettings},
         webhooks::{self, RowWebhooks, WebhookParts},
     },
@@ -201,6 +202,9 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         },
         &supervisor,
     );
+    let interval_ms = config.push.large_group_interval_ms as i64;
+    let parts = BulletinParts { stores: stores.clone(), peers: peers.clone(), interval_ms };
+    let bulletins = if is_notifying(&config) { bulletins::start(parts, &supervisor) } else { Default::default() };
     let webhook_queues = WebhookQueues::new(&config, &redis);
     let row_webhooks = RowWebhooks::new(webhook_queues.clone(), Duration::from_millis(config.queue.resweep_ms));
     let webhooks = webhooks::start(
@@ -238,6 +242,7 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         lanes: lanes.clone(),
         mailboxes: mailboxes.clone(),
         webhooks: webhooks.clone(),
+        bulletins: bulletins.clone(),
         peers: peers.clone(),
         traces: traces.clone(),
         map: raft.map(),
@@ -307,6 +312,7 @@ async fn run(start: Start, leased_start: Option<LeasedStart>) -> anyhow::Result<
         table: table.clone(),
         map: raft.map(),
         expiring,
+        bulletins,
         peers: peers.clone(),
     };
     let reports = reports::start(&stores, &table, &peers, &row_webhooks);

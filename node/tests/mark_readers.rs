@@ -7,13 +7,15 @@ use regex::Regex;
 const SOURCES: [&str; 3] = ["node/src/**/*.rs", "ctl/src/**/*.rs", "migrations/functions/*.sql"];
 
 /// The statements that do not read the journal themselves, with what makes each of them right.
-const READERS: [(&str, &str); 8] = [
+const READERS: [(&str, &str); 10] = [
     ("conversations.rs MEMBERS", "adds UnwrittenMarks"),
     ("details.rs MEMBERS_OF", "adds UnwrittenMarks"),
     ("followers.rs LOAD", "adds UnwrittenMarks"),
+    ("listeners.rs UNAWARE", "adds UnwrittenMarks"),
     ("overview.rs MEMBERS", "adds UnwrittenMarks"),
     ("threads.rs THREADS", "adds UnwrittenMarks"),
     ("unread.rs PAGE", "stops before the oldest unwritten mark"),
+    ("unread.rs MENTIONS", "is about the same page"),
     ("retention.sql commit_expiry", "marks that can start a timer bypass the journal"),
     ("log.rs MARKS", "verifies each row in itself, however old"),
 ];
@@ -23,7 +25,7 @@ fn every_statement_that_reads_marks_accounts_for_the_journal() {
     let [item, table, marks, journal] = [
         r"(?:const|fn|FUNCTION|macro_rules!) (\w+)",
         r"\{member\b|@(?:members|followers|readers)",
-        r"\b(?:delivered_seq|read_seq|read_message_no|standing_id)\b",
+        r"\b(?:delivered_seq|read_seq|read_message_no|standing_id|begins_run)\b",
         r"journaled_marks|\{journal\}|\{marks of m\}",
     ]
     .map(|pattern| Regex::new(pattern).unwrap());

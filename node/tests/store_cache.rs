@@ -311,11 +311,15 @@ async fn a_continued_count_of_unread_messages_equals_a_fresh_one() {
             read_seq = Seq::new(rng.random_range(read_seq.get()..=owner.seq));
         }
         let last_seq = rng.random::<bool>().then_some(Seq::new(owner.seq));
-        let spans = [((SLOT, EPOCH), UnreadSpan { conversation: GROUP, read_seq, last_seq, unread: owner.seq })];
+        let spans = [(
+            (SLOT, EPOCH),
+            UnreadSpan { conversation: GROUP, read_seq, last_seq, unread: owner.seq, badge: Default::default() },
+        )];
         let detail = if rng.random() { PreviewDetail::Full } else { PreviewDetail::Count };
+        let whom = tertulia_node::store::CountedFor::new(bea, &[ANA][..usize::from(rng.random_ratio(1, 4))]);
         let mut both = Vec::new();
         for store in [owner.store.clone(), store(&owner.cluster, 1)] {
-            let preview = store.previews(bea, &spans, detail).await.expect("the store answers").remove(0);
+            let preview = store.previews(&whom, &spans, detail).await.expect("the store answers").remove(0);
             both.push((preview.unread_visible, (detail == PreviewDetail::Full).then_some(preview)));
         }
         assert_eq!(both[0], both[1]);

@@ -80,6 +80,7 @@ async fn a_migration_that_waits_too_long_for_a_lock_can_be_tried_again() {
     assert!(matches!(prepare().await, Err(StoreError::Migration(_))), "its column exists");
 
     sql.batch_execute("ALTER TABLE key_device DROP COLUMN sign_in").await.unwrap();
+    sql.batch_execute("ALTER TABLE member DROP COLUMN listens, DROP COLUMN skipped_seq").await.unwrap();
     for column in ["cluster", "holder", "predecessor", "revs_from", "level", "level_due"] {
         sql.batch_execute(&format!("ALTER TABLE store_identity DROP COLUMN lease_{column}")).await.unwrap();
     }

@@ -21,7 +21,7 @@ NEEDS=(
     'program prometheus' ' operations::(alerts|prometheus)::| operations::packages::the_one_machine| faults::chaos::doctor'
     'pgbouncer' ' operations::joining::pooler::'
     'program pgbackrest' ' (faults::recovery::|run::backups)'
-    'node_tools client/typescript' ' (clients|releases|suites|app::direct::rooms::typescript|edge::polling|encryption::lives)::'
+    'node_tools client/typescript' ' (clients|releases|suites|app::direct::rooms::typescript|edge::polling|encryption::lives|messaging::push::random)::'
     'node_tools backend/node' ' web::(rooms|other_browsers)::| web::elements::an_agent'
     'node_tools web' ' suites::the_web_pages| web::elements::the_gallery'
     'sqlite' ' suites::.*typescript| clients::typescript_random'

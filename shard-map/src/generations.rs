@@ -87,6 +87,11 @@ impl<K: Eq + Hash, V> Generations<K, V> {
         young.or_else(|| self.old.remove(key)).map(|weighed| weighed.value)
     }
 
+    /// All entries, in any order. It marks none as used.
+    pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+        self.young.iter().chain(&self.old).map(|(key, weighed)| (key, &weighed.value))
+    }
+
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &V) -> bool) {
         self.young.retain(|key, weighed| keep(key, &weighed.value));
         self.old.retain(|key, weighed| keep(key, &weighed.value));

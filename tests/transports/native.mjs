@@ -17,7 +17,7 @@
 //   retry, discard   temp_id                       of what has failed
 //   log       conversation_id                      → the events that are held
 //   outgoing  conversation_id                      → what is in the outbox: temp_id, type, state, content, reason
-//   list      → conversations, the latest first    status   → state, stopped_by, unread_total
+//   list      → conversations, the latest first    status   → state, stopped_by, unread_total, badge
 //   route     url                                  connect there from the next time on
 //   cut       the network is gone, until           restore   it is back
 //   online, offline, background                    the app's hints
@@ -136,7 +136,12 @@ const COMMANDS = {
     client.list().map(({ id, kind, name, peerId, unread, exists, isMember }) => {
       return { conversation_id: id, kind, name, peer_id: peerId, unread, exists, is_member: isMember };
     }),
-  status: async () => ({ state: client.state, stopped_by: client.stoppedBy, unread_total: client.unreadTotal }),
+  status: async () => ({
+    state: client.state,
+    stopped_by: client.stoppedBy,
+    unread_total: client.unreadTotal,
+    badge: client.badge,
+  }),
   route: async ({ url }) => void (network.url = `${url.replace(/^http/, 'ws')}/v1/ws`),
   cut: async () => {
     network.isCut = true;

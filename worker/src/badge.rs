@@ -7,7 +7,7 @@ use tertulia_cluster_client::{Key, Routes, Unanswered};
 use tertulia_shard_map::{ConversationId, NodeId, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{UnreadSpan, call},
+    cluster::{UnreadSpan, UnreadSpans, call},
 };
 use tokio::time::Instant;
 
@@ -17,18 +17,19 @@ use crate::ask::ask;
 const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 pub struct Badge {
-    counts: BTreeMap<ConversationId, u64>,
+    /// Each conversation's unread messages, and what they add to the badge.
+    counts: BTreeMap<ConversationId, (u64, u64)>,
     /// Unread messages in conversations that are not counted individually.
     further: u64,
 }
 
 impl Badge {
     pub fn total(&self) -> u64 {
-        self.further + self.counts.values().sum::<u64>()
+        self.further + self.counts.values().map(|(_, in_badge)| in_badge).sum::<u64>()
     }
 
-    /// `None` if the conversation has nothing that counts for the badge.
-    pub fn of(&self, conversation: ConversationId) -> Option<u64> {
+    /// The conversation's unread messages, and what they add to the badge. `None` if it does not count for the badge.
+    pub fn of(&self, conversation: ConversationId) -> Option<(u64, u64)> {
         self.counts.get(&conversation).copied()
     }
 
@@ -39,23 +40,28 @@ impl Badge {
         only: Option<ConversationId>,
         trace: Option<Trace>,
     ) -> Result<Self, Unanswered> {
-        let (spans, further) = ask(routes, trace, Key::User(user), call::notify::Unread { user }).await?;
-        let mut counts: BTreeMap<ConversationId, u64> = BTreeMap::new();
+        let UnreadSpans { mut spans, further, blocked } =
+            ask(routes, trace, Key::User(user), call::notify::Unread { user }).await?;
+        spans.retain(|span| only.is_none_or(|id| id == span.conversation));
         let mut by_node: BTreeMap<NodeId, Vec<UnreadSpan>> = BTreeMap::new();
-        for span in spans.into_iter().filter(|span| only.is_none_or(|id| id == span.conversation)) {
-            counts.insert(span.conversation, span.unread);
+        for span in &spans {
             if let Ok(target) = routes.target(Key::Conversation(span.conversation)) {
-                by_node.entry(target.attachment.node).or_default().push(span);
+                by_node.entry(target.attachment.node).or_default().push(*span);
             }
         }
         let (deadline, mut calls) = (Instant::now() + OWNERS_TIMEOUT, Vec::new());
         for spans in by_node.into_values() {
             let key = Key::Conversation(spans[0].conversation);
-            calls.push(routes.ask_once(key, call::notify::Counts { user, spans }, deadline, trace));
+            calls.push(routes.ask_once(
+                key,
+                call::notify::Counts { user, spans, blocked: blocked.clone() },
+                deadline,
+                trace,
+            ));
         }
-        for found in join_all(calls).await.into_iter().flatten() {
-            counts.extend(found.into_iter().map(|it| (it.conversation, it.unread_visible)));
-        }
+        let found = join_all(calls).await.into_iter().flatten().flatten();
+        let found = BTreeMap::from_iter(found.map(|it| (it.conversation, it)));
+        let counts = spans.iter().map(|span| (span.conversation, span.count(found.get(&span.conversation)))).collect();
         Ok(Self { counts, further })
     }
 }

@@ -40,7 +40,7 @@ pub fn part() -> Part {
 async fn dry_run(config: &Config) -> anyhow::Result<Vec<Check>> {
     Services::new(config)?;
     for receiver in config.webhook_receivers().filter(|_| config.queue.enabled) {
-        webhooks(config, receiver, &Routes::new())?;
+        webhooks(config, receiver, &Routes::new(), WebhookQueues::default())?;
     }
     Ok(vec![redis_client(&config.redis)?.check_presence().await])
 }
@@ -108,9 +108,10 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let measuring = jobs::measure(Operator::new(redis.clone(), queue), queue, token.clone());
             supervisor.spawn(TaskSpec::fatal(format!("depth of the queue {queue}")), measuring);
         };
-        let dead_letter_hook = config.has_webhook_for(WebhookEvent::DeliveryFailed).then(|| {
-            Arc::new(DeadLetterHook { queues: WebhookQueues::new(&config, &redis), job: webhook::delivery_failed })
-        });
+        let queues = WebhookQueues::new(&config, &redis);
+        let dead_letter_hook = config
+            .has_webhook_for(WebhookEvent::DeliveryFailed)
+            .then(|| Arc::new(DeadLetterHook { queues: queues.clone(), job: webhook::delivery_failed }));
         let pushes = Source {
             queue: QueueName::Push,
             consumer: consumer(QueueName::Push),
@@ -150,7 +151,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         measure(QueueName::Push);
         for receiver in config.webhook_receivers() {
             let queue = QueueName::of_receiver(receiver.name);
-            let webhooks = Arc::new(webhooks(&config, receiver, &routes)?);
+            let webhooks = Arc::new(webhooks(&config, receiver, &routes, queues.clone())?);
             let (signing, receiver_name) = (webhooks.clone(), receiver.name.map(str::to_owned));
             reload::follow(&config, "webhooks", &supervisor, move |config| {
                 let receiver = config.webhook_receivers().find(|it| it.name == receiver_name.as_deref());
@@ -187,13 +188,19 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     Ok(reason)
 }
 
-fn webhooks(config: &Config, receiver: WebhookReceiver<'_>, routes: &Arc<Routes>) -> anyhow::Result<Webhooks> {
+fn webhooks(
+    config: &Config,
+    receiver: WebhookReceiver<'_>,
+    routes: &Arc<Routes>,
+    queues: WebhookQueues,
+) -> anyhow::Result<Webhooks> {
     let settings = WebhookSettings {
         conversation_types: receiver.conversation_types.to_vec(),
         url: receiver.url.to_owned(),
         secret: receiver.secret.cloned().with_context(|| format!("{} is not set", receiver.key("secret")))?,
         timeout: Duration::from_millis(config.webhooks.request_timeout_ms),
         teams: config.conversations.teams,
+        unread: webhook::UnreadSettings { after_ms: config.webhooks.unread_after_ms as i64, queues },
     };
     Webhooks::new(settings, routes.clone()).map_err(|error| Unusable::value(receiver.key("url"), error).into())
 }

@@ -7,6 +7,7 @@
 mod events;
 mod teams;
 mod types;
+mod unread;
 
 use std::{
     sync::Arc,
@@ -38,6 +39,7 @@ use tertulia_wire::{
     sanctions::Sanction,
 };
 
+pub use self::unread::UnreadSettings;
 use crate::{
     ask::{profile, retry},
     jobs::JobOutcome,
@@ -67,6 +69,7 @@ pub struct WebhookSettings {
     pub teams: Teams,
     /// Empty for all conversations.
     pub conversation_types: Vec<String>,
+    pub unread: UnreadSettings,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -86,6 +89,7 @@ pub struct Webhooks {
     /// `None` in a cluster without teams.
     teams: Option<teams::TeamFinder>,
     conversation_types: Vec<String>,
+    unread: UnreadSettings,
 }
 
 /// The JSON body of a webhook request.
@@ -162,7 +166,7 @@ impl From<Unanswered> for EarlyExit {
 impl Webhooks {
     /// Creates the sender without connecting.
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
-        let WebhookSettings { url, secret, timeout, teams, conversation_types } = settings;
+        let WebhookSettings { url, secret, timeout, teams, conversation_types, unread } = settings;
         let url = http_url(&url).ok_or(WebhookError::Url)?;
         // Do not follow redirects, which could send the content to any host.
         let http = Client::builder()
@@ -172,7 +176,7 @@ impl Webhooks {
             .build()
             .map_err(WebhookError::Http)?;
         let teams = teams.are_on().then(Default::default);
-        Ok(Self { routes, url, http, secret: Live::new(secret), teams, conversation_types })
+        Ok(Self { routes, url, http, secret: Live::new(secret), teams, conversation_types, unread })
     }
 
     /// Signs with this secret from now on, and returns whether it changed.
@@ -208,7 +212,7 @@ impl Webhooks {
             &WebhookJob::MessageUnread { user, conversation, seq, event } => {
                 let record =
                     events::fetch(&self.routes, Reader::Member(user), (conversation, seq, event), None).await?;
-                let unread = events::unread(&self.routes, user, &record).await?;
+                let unread = unread::Run { routes: &self.routes, settings: &self.unread, user }.unread(&record).await?;
                 let message = events::decode(&record)?;
                 (taken.first_ms, Data::Unread { user_id: user, conversation_id: conversation, unread, message })
             }

@@ -190,7 +190,7 @@ export type ConversationPreview = {
     key?: string;
     /** From the conversation's settings. */
     closed?: boolean;
-    /** The row's `unread`, without messages that were deleted, have disappeared or have expired. */
+    /** The row's `unread`, without messages that were deleted, have disappeared or have expired. In a group, also without those of users whom the user blocks. */
     unread_visible: number;
     /** How many of `unread_visible` mention the user, or all members. */
     unread_mentions: number;
@@ -338,6 +338,8 @@ export type ConversationSettings = {
     room_set?: string;
     /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
+    /** Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes to `all` when the group becomes large. Set by the back end, only in groups. */
+    notify?: Notify;
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -377,6 +379,7 @@ export type Device = {
     language?: string;
     events?: boolean;
     withdraw?: boolean;
+    draws?: boolean;
     device_id: string;
     platform: DevicePlatform;
     app_version: string;
@@ -599,6 +602,8 @@ export type Kept = {
     threads_read: ThreadMark[];
     /** Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none. */
     unreadable?: UnreadableRange[];
+    /** The group's setting `notify`. Absent if it is `unset`. */
+    default_notify?: Notify;
     pinned: boolean;
     archived: boolean;
     /** Hides the conversation until it has an event after this one. 0: not hidden. */
@@ -612,6 +617,8 @@ export type Kept = {
     custom: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq: number;
+    /** Which messages notify the user, and count for the badge. `unset` follows the group's default. */
+    notify?: Notify;
 };
 /** A change to the user's own state of a conversation. Omitted fields keep their values. */
 export type KeptChange = {
@@ -628,6 +635,8 @@ export type KeptChange = {
     custom?: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq?: number;
+    /** Which messages notify the user, and count for the badge. `unset` follows the group's default. */
+    notify?: Notify;
 };
 /** A card for a link. */
 export type Link = {
@@ -759,6 +768,10 @@ export type NewSanction = {
     /** When it ends, as Unix time in milliseconds. Without it, it lasts until it is lifted. */
     until_ms?: number;
 };
+/**
+ * Which messages notify.
+ */
+export type Notify = "unset" | "all" | "mentions" | "nothing";
 /**
  * Only exports expire. An erasure is retried until it is done, and so is a merge once it is committed.
  */
@@ -1077,6 +1090,8 @@ export type SettingsChange = {
     room_set?: string;
     /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
+    /** Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes to `all` when the group becomes large. Set by the back end, only in groups. */
+    notify?: Notify;
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {

@@ -64,8 +64,8 @@ impl TertuliaClient {
         Ok(self.0.clear_history(id(&conversation_id)?)?)
     }
 
-    /// The number for the app's icon: the sum of `unread_visible` over the conversations that are neither muted nor
-    /// hidden.
+    /// The number for the app's icon: the unread messages that would notify the user, in the conversations that are
+    /// neither muted nor hidden.
     pub fn badge(&self) -> Fallible<u64> {
         Ok(self.0.badge()?)
     }

@@ -37,7 +37,7 @@ pub use trust::Authorship;
 pub use types::{
     Attachment, ChangeEvent, ClientOptions, ConnectionState, Conversation, ConversationChange, ConversationSettings,
     FailedCommand, Invitation, Kept, KeptChange, Member, MemberRole, Message, MessageDraft, MessageKind, MessageStatus,
-    PinnedMessage, Profile, ReactionCount, Replies, SearchHit, TertuliaError, ThreadSummary, WhoAddsMe,
+    Notify, PinnedMessage, Profile, ReactionCount, Replies, SearchHit, TertuliaError, ThreadSummary, WhoAddsMe,
 };
 
 uniffi::setup_scaffolding!("tertulia");

@@ -13,7 +13,7 @@ use tertulia_client::{ClientError, EncryptionError, RecoveryKeyError};
 pub use conversation::{Conversation, FailedCommand, Member, MemberRole, Profile, SearchHit, WhoAddsMe};
 pub use event::{ChangeEvent, ConnectionState};
 pub use message::{Attachment, Message, MessageDraft, MessageKind, MessageStatus, ReactionCount};
-pub use settings::{ConversationChange, ConversationSettings, Invitation, Kept, KeptChange, PinnedMessage};
+pub use settings::{ConversationChange, ConversationSettings, Invitation, Kept, KeptChange, Notify, PinnedMessage};
 pub use thread::{Replies, ThreadSummary};
 
 /// The options of `open`.

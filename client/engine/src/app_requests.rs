@@ -18,6 +18,7 @@ impl Engine {
             if let Command::AppendStream(append) = &command {
                 self.streams.writes(append);
             }
+            self.blocks.note_request(ticket, &command);
             return self.send_command(command, InFlight::App(ticket), step);
         };
         step.notify(Notice::Answered { ticket, answer: Err(failure) });
@@ -28,6 +29,7 @@ impl Engine {
         if let Reply::Ack(ack) = &reply {
             self.take(&ack.message, step);
         }
+        self.on_block_reply(ticket, &reply, step);
         let answer = match reply {
             Reply::Error(error) => Err(RequestFailure::Refused(error)),
             reply => Ok(reply),

@@ -80,7 +80,13 @@ pub enum Change {
         order: Order,
         error: ErrorReply,
     },
+    /// The server has refused the `notify` of an outbox command. The rest of the command is sent again.
+    NotifyRefused {
+        order: Order,
+    },
     Profiles(Vec<Profile>),
+    /// The users whom this user blocks.
+    Blocks(Vec<UserId>),
     /// A conversation's settings. They replace the stored ones unless those are newer.
     Settings {
         conversation: ConversationId,

@@ -10,6 +10,7 @@ use tertulia_wire::{
 
 use crate::{
     Change, Effect, Input, Loaded, Moment, Notice, Rng, Ticket,
+    blocks::Blocks,
     inbox::Inbox,
     link::Link,
     marks::Marks,
@@ -59,6 +60,7 @@ pub(crate) enum InFlight {
     Mark(ConversationId),
     Profiles,
     OwnProfile,
+    Blocks,
     Settings,
     Presence,
     Streams,
@@ -80,6 +82,7 @@ pub struct Engine {
     pub(crate) outbox: Outbox,
     pub(crate) marks: Marks,
     pub(crate) people: People,
+    pub(crate) blocks: Blocks,
     pub(crate) refresh: Refresh,
     pub(crate) renewal: Renewal,
     pub(crate) rules: KnownRules,
@@ -121,6 +124,7 @@ impl Engine {
             in_flight: BTreeMap::new(),
             next_id: 1,
             inbox: Inbox::load(&loaded),
+            blocks: Blocks::load(&loaded),
             repair: Repair::default(),
             outbox: Outbox::load(loaded.outbox),
             marks: Marks::default(),
@@ -183,7 +187,7 @@ impl Engine {
             && self.refresh.is_settled()
             && !self.keys_underway
             && self.pages_in_flight() == 0
-            && !self.in_flight.values().any(|in_flight| matches!(in_flight, InFlight::Mark(_)))
+            && !self.in_flight.values().any(|in_flight| matches!(in_flight, InFlight::Mark(_) | InFlight::Blocks))
     }
 
     /// When [`Input::Tick`] is due.
@@ -192,6 +196,7 @@ impl Engine {
             [
                 self.inbox.due_at(),
                 self.inbox.recount_due_at(),
+                self.blocks.due_at(),
                 self.repair.due_at(),
                 self.outbox.due_at(),
                 self.marks.due_at(),
@@ -200,7 +205,7 @@ impl Engine {
                 self.streams.due_at(),
             ]
         } else {
-            [None; 8]
+            [None; 9]
         };
         waits.into_iter().chain([self.link.due_at()]).flatten().min()
     }
@@ -274,6 +279,7 @@ impl Engine {
             self.fetch_due_history(step);
             self.send_due_receipts(step);
             self.fetch_profiles(step);
+            self.fetch_blocks_if_due(step);
             self.refresh_due_settings(step);
             self.maintain_streams(step);
         }
@@ -318,6 +324,7 @@ impl Engine {
             InFlight::Mark(conversation) => self.marked(conversation, reply, step),
             InFlight::Profiles => self.on_profiles(reply, step),
             InFlight::OwnProfile => self.own_profile(reply, step),
+            InFlight::Blocks => self.on_blocks_page(reply, step),
             InFlight::Settings => self.refreshed(reply, step),
             InFlight::Presence => Self::on_presence(reply, step),
             InFlight::Streams => self.streams.listed(reply, step),
@@ -345,7 +352,10 @@ impl Engine {
                 step.changes.push(Change::Profiles(vec![profile.clone()]));
                 step.notify(Notice::OwnProfile(profile));
             }
-            Push::BlockChanged(block) => step.notify(Notice::Block(block)),
+            Push::BlockChanged(block) => {
+                self.block_changed(&block, step);
+                step.notify(Notice::Block(block));
+            }
             Push::Kept(kept) => self.kept(kept, step),
             Push::Signal(signal) => step.notify(Notice::Signal(signal)),
             Push::StreamDelta(delta) => self.streams.take(delta, step),
@@ -388,6 +398,7 @@ impl Engine {
         if is_about_me && event.first_seq.is_some() {
             self.wants_older(event.conversation_id);
         }
+        self.blocks.are_needed |= event.sender_id != user && !event.conversation_id.is_direct();
         self.acknowledge(event, step);
         self.people.need_profiles_of(event);
         // The conversation is new or the user's membership has changed, so its row must be synced.
@@ -410,6 +421,7 @@ impl Engine {
         self.marks.reset_in_flight(&self.windows);
         self.repair.reset_in_flight(&self.windows);
         self.people.reset_in_flight();
+        self.blocks.reset_in_flight();
         self.refresh.reset_in_flight();
         self.streams.end(|_| true, step);
     }

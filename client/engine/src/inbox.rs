@@ -61,6 +61,8 @@ pub struct Inbox {
     uncounted: BTreeSet<ConversationId>,
     recount_at: Option<Moment>,
     recount_attempt: u32,
+    /// The blocks have changed since the previews in flight were requested.
+    awaits_outdated: bool,
     /// See [`Loaded::rereads`].
     rereads: bool,
 }
@@ -82,6 +84,7 @@ impl Inbox {
             uncounted: BTreeSet::new(),
             recount_at: None,
             recount_attempt: 0,
+            awaits_outdated: false,
         }
     }
 
@@ -227,6 +230,15 @@ impl Engine {
         self.inbox.schedule_recount(step.now, &mut self.rng);
     }
 
+    /// Fetches new previews of the groups with unread messages, because the stored ones were counted with other blocks.
+    pub(crate) fn recount_groups(&mut self, step: &Step<'_>) {
+        let unread = self.windows.values().filter(|it| it.is_member && it.has_unread() && !it.conversation.is_direct());
+        self.inbox.uncounted.extend(unread.map(|it| it.conversation));
+        self.inbox.recount_attempt = 0;
+        self.inbox.awaits_outdated = self.inbox.is_in_flight || self.inbox.top == TopOfList::AwaitingRows;
+        self.inbox.schedule_recount(step.now, &mut self.rng);
+    }
+
     fn load_top_of_list(&mut self, step: &mut Step<'_>) {
         self.inbox.top = match self.inbox.top {
             TopOfList::Wanted => {
@@ -299,6 +311,7 @@ impl Engine {
             self.marks.consider(window);
             self.people.need_member_profile(row.peer_id);
             self.refresh.consider(row);
+            self.blocks.are_needed |= row.unread > 0 && !id.is_direct();
             self.clear(id, row.kept.as_ref().map(|it| it.cleared_seq).unwrap_or_default(), step);
             previewed.extend(self.only_missing(row).cloned());
         }
@@ -306,6 +319,9 @@ impl Engine {
         step.changes.push(Change::Rows { rows, rev });
         previewed.iter().for_each(|message| self.take(message, step));
         std::mem::take(&mut self.inbox.early_receipts).into_iter().for_each(|it| self.receipt(it, step));
+        if self.inbox.awaits_outdated {
+            self.recount_groups(step);
+        }
     }
 
     /// The preview's message, if it is the only event that the window lacks. A message with edits, reactions or replies
@@ -364,6 +380,7 @@ impl Engine {
         let wait = self.rng.up_to(if is_moved { OWNER_CHANGED_MS } else { 0 });
         self.inbox.sync_at(step.now + wait);
         self.refresh_people(step);
+        self.blocks.refetch();
         self.want_shown_streams();
         step.notify(Notice::Resync);
     }

@@ -16,6 +16,7 @@
 //! Not here: message content, including edits, encryption and display.
 
 mod app_requests;
+mod blocks;
 mod effect;
 mod engine;
 mod inbox;

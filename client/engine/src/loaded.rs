@@ -17,6 +17,7 @@ pub struct Loaded {
     pub outbox: Vec<LoadedEntry>,
     /// Users whose profile is stored.
     pub profiles: Vec<UserId>,
+    pub blocked: Vec<UserId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

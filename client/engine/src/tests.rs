@@ -54,6 +54,7 @@ fn loaded() -> Loaded {
         conversations: Vec::new(),
         outbox: Vec::new(),
         profiles: vec![ANA, BEA],
+        blocked: Vec::new(),
     }
 }
 

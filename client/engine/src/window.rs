@@ -116,6 +116,10 @@ impl Window {
         self.seen.max(self.read).max(self.written)
     }
 
+    pub fn has_unread(&self) -> bool {
+        self.newest > self.read_by_user()
+    }
+
     /// Whether an event is known, after the last deletion if there was one.
     pub fn has_begun(&self) -> bool {
         self.newest > self.deleted

@@ -65,8 +65,8 @@ pub use tertulia_wire::{
     client::{
         AnswerInfo, AnswerStatus, Approval, BlockChanged, ClientEventKind, Continuation, ConversationChange,
         ConversationKind, ConversationSettings, EncryptionPolicy, ErrorCode, ErrorReply, FileAttachment, ForwardedFrom,
-        HasContent, HistoryAccess, Invitation, Kept, KeptChange, Link, Media, MessageContent, Pin, PresenceState,
-        Profile, ProfileChange, ReactionPage, Reactions, Replies, ReportReason, ReportTarget, RoleName,
+        HasContent, HistoryAccess, Invitation, Kept, KeptChange, Link, Media, MessageContent, Notify, Pin,
+        PresenceState, Profile, ProfileChange, ReactionPage, Reactions, Replies, ReportReason, ReportTarget, RoleName,
         ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal, ThreadMark, ThreadSummary, Timer,
         TimerStart, UserReactions, WhoAddsMe,
     },

@@ -94,11 +94,11 @@ pub(crate) const fn kind_column(kind: ConversationKind) -> i64 {
 }
 
 const ROW: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, name, listed, joined_seq, left_seq, last_seq, newest_at_ms, \
-        last_message_no, read_message_no, others_delivered_seq, others_read_seq, told_seq, told_id, told_settings_seq, kept, read_seq) \
+        last_message_no, read_message_no, others_delivered_seq, others_read_seq, told_seq, told_id, told_settings_seq, kept, read_seq, follows) \
     VALUES (:id, :kind, :peer, :name, :listed, :joined, :left, :last, :newest_at_ms, :last_message_no, :read_message_no, :delivered, :read, :last, :last_id, \
-        :settings_seq, :kept, :read_seq) \
+        :settings_seq, :kept, :read_seq, :follows) \
     ON CONFLICT (conversation_id) DO UPDATE SET kind = excluded.kind, peer_id = excluded.peer_id, name = excluded.name, listed = excluded.listed, \
-        doubted = 0, told_seq = excluded.told_seq, told_id = excluded.told_id, told_settings_seq = excluded.told_settings_seq, \
+        follows = excluded.follows, doubted = 0, told_seq = excluded.told_seq, told_id = excluded.told_id, told_settings_seq = excluded.told_settings_seq, \
         kept = CASE WHEN excluded.kept ->> 'version' > coalesce(kept ->> 'version', 0) THEN excluded.kept ELSE kept END, \
         joined_seq = excluded.joined_seq, left_seq = excluded.left_seq, last_seq = excluded.last_seq, \
         newest_at_ms = max(newest_at_ms, excluded.newest_at_ms), last_message_no = max(last_message_no, excluded.last_message_no), \
@@ -148,6 +148,14 @@ impl Commit<'_> {
                 self.touch_outbox(order.0)
             }
             Change::Failed { order, error } => self.failed(*order, error),
+            Change::NotifyRefused { order } => {
+                kept::take_back_notify(self.transaction, order.0)?;
+                self.touch_outbox(order.0)
+            }
+            Change::Blocks(users) => {
+                self.touched.list = true;
+                Ok(badge::replace_blocks(self.transaction, users)?)
+            }
             Change::Profiles(profiles) => self.profiles(profiles),
             Change::Settings { conversation, settings } => self.settings(*conversation, settings),
             Change::Kept(kept) => self.kept(kept),
@@ -189,7 +197,7 @@ impl Commit<'_> {
                 ":read_message_no": Count(row.last_message_no.get().saturating_sub(row.unread)), ":read_seq": count(row.read_seq),
                 ":delivered": count(row.others_delivered_seq), ":read": count(row.others_read_seq),
                 ":settings_seq": count(row.settings_seq.unwrap_or_default()), ":kept": row.kept.as_ref().map(Json),
-                ":listed": !row.is_unfollowed(),
+                ":listed": !row.is_unfollowed(), ":follows": row.follows,
             })?;
             badge::keep_preview(self.transaction, row)?;
             self.touched.conversation(row.conversation_id);

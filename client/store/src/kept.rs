@@ -102,6 +102,16 @@ pub fn refused(transaction: &Transaction<'_>, order: i64) -> Result<(), StoreErr
     Ok(())
 }
 
+/// Removes a refused `notify` from a waiting change.
+pub fn take_back_notify(transaction: &Transaction<'_>, order: i64) -> Result<(), StoreError> {
+    let waiting = transaction.query_row("SELECT command FROM outbox WHERE place = ?1", [order], |row| row.get(0));
+    if let Some(mut keep) = command(waiting.optional()?)? {
+        keep.change.notify = None;
+        transaction.execute(REPLACE, (Id(keep.conversation_id), to_text(&Command::Keep(keep))))?;
+    }
+    Ok(())
+}
+
 /// The state to show, from a row with `kept`, `own_draft` and the pending command as `keeping`.
 pub fn shown(row: &Row<'_>) -> rusqlite::Result<Kept> {
     let Json(mut kept) = row.get::<_, Json<Kept>>("kept")?;

@@ -59,9 +59,9 @@ impl Reads<'_> {
             })
         })?;
         let conversations = conversations.collect::<Result<_, _>>()?;
-        let mut statement = self.connection.prepare_cached("SELECT user_id FROM profiles")?;
-        let profiles =
-            statement.query_map([], |row| row.get::<_, Id<UserId>>(0).map(|Id(id)| id))?.collect::<Result<_, _>>()?;
+        let users = |sql: &str| -> rusqlite::Result<Vec<UserId>> {
+            self.connection.prepare_cached(sql)?.query_map([], |row| row.get(0).map(|Id(id)| id))?.collect()
+        };
         Ok(Loaded {
             user: self.user,
             installation,
@@ -69,7 +69,8 @@ impl Reads<'_> {
             rereads,
             conversations,
             outbox: self.outbox()?,
-            profiles,
+            profiles: users("SELECT user_id FROM profiles")?,
+            blocked: users("SELECT user_id FROM blocks")?,
         })
     }
 

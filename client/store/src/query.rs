@@ -5,7 +5,7 @@ use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
-    client::{ConversationKind, ConversationSettings, Kept},
+    client::{ConversationKind, ConversationSettings, Kept, Notify},
 };
 
 use crate::{
@@ -49,7 +49,10 @@ pub struct ConversationSummary {
     /// The user's own state, including unsent changes. The list is in time order; the app places pinned, archived and
     /// hidden conversations.
     pub kept: Kept,
-    /// `unread`, without the messages that were deleted, have disappeared or have expired.
+    /// Which messages notify the user: their own choice, or else the default. Never `Unset`.
+    pub notify: Notify,
+    /// `unread`, without the messages that were deleted, have disappeared or have expired, and in a group without
+    /// those of blocked users.
     pub unread_visible: u64,
     /// How many of those mention the user, or all members.
     pub unread_mentions: u64,
@@ -64,7 +67,7 @@ pub(crate) const SUMMARY: &str = concat!(
     crate::policy::refuses_plain_text!("c.settings"),
     " AS encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
         max(c.joined_seq, c.begins_at_seq, c.cleared_seq + (c.cleared_seq > 0)) AS joined_seq, \
-        c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, \
+        c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, c.follows, \
         (SELECT o.command FROM outbox o WHERE o.conversation_id = c.conversation_id AND o.temp_id = '') AS keeping \
     FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id"
 );
@@ -155,16 +158,6 @@ impl Reads<'_> {
             }
         }
         Ok(row)
-    }
-
-    /// The number of unread messages in all conversations.
-    ///
-    /// # Errors
-    /// If the database fails.
-    pub fn unread(self) -> Result<u64, StoreError> {
-        let sql = "SELECT coalesce(sum(max(last_message_no - read_message_no, 0)), 0) FROM conversations \
-                   WHERE listed = 1 AND left_seq IS NULL";
-        Ok(self.connection.prepare_cached(sql)?.query_row([], |row| row.get::<_, Count>(0))?.0)
     }
 
     /// A conversation's events before `before`, oldest first; without `before`, the newest events and unsent messages.
@@ -388,13 +381,15 @@ pub(crate) fn messages_where(condition: &str) -> String {
 
 pub(crate) fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
     let seq = |column| row.get::<_, Count>(column).map(Seq::from);
+    let kind = match row.get("kind")? {
+        1 => ConversationKind::Direct,
+        3 => ConversationKind::LargeGroup,
+        _ => ConversationKind::Group,
+    };
+    let kept = kept::shown(row)?;
     Ok(ConversationSummary {
         id: row.get::<_, Id<ConversationId>>("conversation_id")?.0,
-        kind: match row.get("kind")? {
-            1 => ConversationKind::Direct,
-            3 => ConversationKind::LargeGroup,
-            _ => ConversationKind::Group,
-        },
+        kind,
         peer: row.get::<_, Option<Id<UserId>>>("peer_id")?.map(|Id(id)| id),
         title: row.get("title")?,
         is_member: row.get("is_member")?,
@@ -408,7 +403,8 @@ pub(crate) fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
         seen_seq: seq("seen_seq")?,
         newest: None,
         settings: row.get::<_, Json<_>>("settings")?.0,
-        kept: kept::shown(row)?,
+        notify: kept.notify_in_effect(kind == ConversationKind::LargeGroup, row.get("follows")?),
+        kept,
         unread_visible: 0,
         unread_mentions: 0,
         last_message_no: row.get::<_, Count>("last_message_no")?.into(),

@@ -49,6 +49,7 @@ export const defaultSettings = () => ({
   spans_teams: false,
   room_set: "",
   keeps_record: false,
+  notify: "unset",
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */
@@ -56,6 +57,7 @@ export const defaultKept = () => ({
   version: 0,
   threads_read: [],
   unreadable: [],
+  default_notify: "unset",
   pinned: false,
   archived: false,
   hidden_seq: 0,

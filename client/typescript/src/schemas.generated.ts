@@ -100,7 +100,7 @@ export type ConversationPreview = {
     key?: string;
     /** From the conversation's settings. */
     closed?: boolean;
-    /** The row's `unread`, without messages that were deleted, have disappeared or have expired. */
+    /** The row's `unread`, without messages that were deleted, have disappeared or have expired. In a group, also without those of users whom the user blocks. */
     unread_visible: number;
     /** How many of `unread_visible` mention the user, or all members. */
     unread_mentions: number;
@@ -250,6 +250,8 @@ export type ConversationSettings = {
     room_set?: string;
     /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
+    /** Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes to `all` when the group becomes large. Set by the back end, only in groups. */
+    notify?: Notify;
 };
 
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
@@ -452,6 +454,8 @@ export type Kept = {
     threads_read: ThreadMark[];
     /** Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none. */
     unreadable?: UnreadableRange[];
+    /** The group's setting `notify`. Absent if it is `unset`. */
+    default_notify?: Notify;
     pinned: boolean;
     archived: boolean;
     /** Hides the conversation until it has an event after this one. 0: not hidden. */
@@ -465,8 +469,8 @@ export type Kept = {
     custom: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq: number;
-    notify?: "unset" | "all" | "mentions" | "nothing";
-    default_notify?: "unset" | "all" | "mentions" | "nothing";
+    /** Which messages notify the user, and count for the badge. `unset` follows the group's default. */
+    notify?: Notify;
 };
 
 /** A change to the user's own state of a conversation. Omitted fields keep their values. */
@@ -484,7 +488,8 @@ export type KeptChange = {
     custom?: Custom;
     /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq?: number;
-    notify?: "unset" | "all" | "mentions" | "nothing";
+    /** Which messages notify the user, and count for the badge. `unset` follows the group's default. */
+    notify?: Notify;
 };
 
 /** A card for a link. */
@@ -614,6 +619,11 @@ export type NewInvitation = {
     code: string;
     expires_at_ms: number;
 };
+
+/**
+ * Which messages notify.
+ */
+export type Notify = "unset" | "all" | "mentions" | "nothing";
 
 /** A vote of the session's user. */
 export type OwnVote = {
@@ -940,6 +950,8 @@ export type SettingsChange = {
     room_set?: string;
     /** Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`. */
     keeps_record?: boolean;
+    /** Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes to `all` when the group becomes large. Set by the back end, only in groups. */
+    notify?: Notify;
 };
 
 export type SignOutScope = "this" | "others" | "everywhere";

@@ -1,7 +1,12 @@
 //! Offers jobs.
 use tertulia_connect::RedisClient;
 
-use crate::{FINAL_KEPT, JOB_KEPT, OFFER_MAX, QueueError, QueueName, link::Link, scripts::OFFER};
+use crate::{
+    FINAL_KEPT, JOB_KEPT, OFFER_MAX, QueueError, QueueName,
+    consumer::GROUP,
+    link::Link,
+    scripts::{OFFER, UNTAKEN},
+};
 
 /// A unit of work. Offers with the same id are one job, even from different producers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,6 +48,11 @@ impl Producer {
     pub async fn offer(&self, jobs: &[Job]) -> Result<Vec<JobStatus>, QueueError> {
         let stages = self.offer_for_stages(jobs).await?.into_iter();
         Ok(stages.map(|stage| if stage == JobStage::ToDo { JobStatus::ToDo } else { JobStatus::Final }).collect())
+    }
+
+    /// How many jobs are due, and wait for a worker.
+    pub async fn untaken(&self) -> Result<u64, QueueError> {
+        self.link.script(UNTAKEN, &[self.queue.stream()], |call| _ = call.arg(GROUP)).await
     }
 
     /// Like [`Producer::offer`], but distinguishes dead letters from finished jobs.

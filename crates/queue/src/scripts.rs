@@ -219,3 +219,9 @@ end
 redis.call('ZREM', KEYS[2], ARGV[2])
 redis.call('DEL', KEYS[3], KEYS[4])
 ";
+
+/// KEYS: stream. ARGV: group. Answers how many jobs no worker has taken. The group does not exist before the first worker.
+pub(crate) const UNTAKEN: &str = "
+local taken = redis.pcall('XPENDING', KEYS[1], ARGV[1])
+return math.max(0, redis.call('XLEN', KEYS[1]) - (taken.err and 0 or taken[1]))
+";

@@ -23,6 +23,7 @@ mod level;
 pub mod limits;
 pub mod markup;
 pub mod msgpack;
+mod notify;
 mod open;
 pub mod poll;
 mod provider_data;

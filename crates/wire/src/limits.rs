@@ -90,6 +90,8 @@ client_limits! {
     GROUP_CHANGE_USERS_MAX: usize = 1000;
     /// Most members of a group.
     GROUP_MEMBERS_MAX: u64 = 100_000;
+    /// Most members of a group who are notified of all its messages.
+    GROUP_LISTENERS_MAX: u64 = 10_000;
     /// Most members of an encrypted group. A message's key may have to go to all their devices.
     ENCRYPTED_MEMBERS_MAX: u64 = 500;
     /// Most members in one page.

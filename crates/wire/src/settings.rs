@@ -14,10 +14,12 @@ use crate::{
     checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
     errors::ErrorReply,
     fields::fields,
+    level::LEVEL,
     limits::{
         CLOSED_REASON_BYTES, CONVERSATION_TYPE_BYTES, DESCRIPTION_BYTES, INVITATION_CODE_BYTES,
         INVITATION_CODE_BYTES_MIN, SLOW_MODE_S_MAX,
     },
+    notify::Notify,
     role::RoleName,
     setting_access::{Setter, Setting, SettingScope, sets, settings},
     timer::{Timer, TimerStart, check_after_s, check_days},
@@ -180,6 +182,10 @@ settings! {
     /// retention and the back end still remove messages.
     #[set(groups: BackEnd, direct: BackEnd, scope: Ownership)]
     keeps_record: bool = false, omitted if "is_default";
+    /// Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes
+    /// to `all` when the group becomes large.
+    #[set(groups: BackEnd, direct: Nobody, scope: Conversations)]
+    notify: Notify = Notify::Unset, since LEVEL, omitted if "is_default";
 }
 
 /// The name of a set is in paths, as a team's is.

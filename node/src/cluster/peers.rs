@@ -19,7 +19,7 @@ use tertulia_wire::{
     EventRecord,
     client::WhoAddsMe,
     cluster::{
-        Append, Appended, Approach, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, MemberRecord,
+        Append, Appended, Approach, FollowAction, FollowChange, Head, HistoryRange, HistoryRead, LEVEL, MemberRecord,
         MembersRead, Person, ProfileRecord, Reader, Refusal, StrangersRead, WhoAddsRead,
         call::{self, Request},
     },
@@ -298,6 +298,11 @@ impl Peers {
         map.moves().any(|(_, it)| {
             it.source == store && matches!(it.step, MoveStep::Copying | MoveStep::Sealed) && it.slots.iter().any(is_own)
         })
+    }
+
+    /// Whether all processes know this release's calls and fields.
+    pub fn is_at_level(&self) -> bool {
+        self.inner.map.borrow().as_ref().is_some_and(|map| map.level() >= LEVEL)
     }
 
     /// A receiver of shard map updates.

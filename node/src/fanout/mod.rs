@@ -34,7 +34,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     cluster::peers::Peers,
     errors,
-    jobs::webhooks::WebhooksHandle,
+    jobs::{bulletins::BulletinsHandle, webhooks::WebhooksHandle},
     log::{append::Committed, lanes::Lanes},
     mailbox::MailboxHandle,
     store::{Consumer, StoreError, Stores, TakenSlot, entry::LogEntry},
@@ -130,6 +130,7 @@ pub struct Fanout {
     pub lanes: Lanes,
     pub mailboxes: MailboxHandle,
     pub webhooks: WebhooksHandle,
+    pub bulletins: BulletinsHandle,
     pub peers: Peers,
     pub traces: Traces,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
@@ -210,6 +211,7 @@ pub async fn run(
                 }
                 driver.announce(&groups);
                 driver.fanout.webhooks.committed(&groups);
+                driver.fanout.bulletins.committed(&groups);
                 for group in groups.drain(..) {
                     if let Some((_, tail)) = driver.tails.get_mut(&group.slot)
                         && tail.epoch() == group.epoch
@@ -260,6 +262,7 @@ impl Driver {
                 let Some(slots) = self.fanout.map.borrow().as_ref().map(|map| map.slot_count()) else { return };
                 let tail = Tail::new(&taken, slots, effects);
                 self.tails.insert(taken.slot, (store, tail));
+                self.fanout.bulletins.open(taken, store);
             }
             Control::Close(slot) => {
                 self.tails.remove(&slot);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tertulia_connect::RedisClient;
 use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::sleep};
 
 use crate::errors;
 
@@ -17,6 +17,8 @@ pub struct Offered<T> {
     pub queue: QueueName,
     /// The shortest time between two offers that are not full. Jobs that are offered together share their reads.
     pub interval_ms: i64,
+    /// If set, an offer waits until fewer jobs than this wait for a worker, so that other producers' jobs go first.
+    pub untaken_max: Option<u64>,
     pub job: fn(&T) -> Job,
     pub offered_total: &'static str,
     pub failures_total: &'static str,
@@ -39,6 +41,8 @@ pub enum Ended<T> {
 
 /// The retry delay after a failed offer.
 const PAUSE_MS: i64 = 1_000;
+/// How often an offer that waits for the workers looks at the queue.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// The handle of the task that offers jobs to a queue.
 pub struct Enqueuer<T> {
@@ -65,10 +69,18 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                     Some(due) = due.recv() => due,
                 };
                 let jobs: Vec<Job> = offered.iter().map(what.job).collect();
+                let offer = async {
+                    while let Some(most) = what.untaken_max
+                        && producer.untaken().await? >= most
+                    {
+                        sleep(LOOK_EVERY).await;
+                    }
+                    producer.offer(&jobs).await
+                };
                 // An offer can be abandoned at shutdown: the slots' next owner rebuilds their jobs.
                 let outcome = tokio::select! {
                     () = stop.cancelled() => return Ok(()),
-                    outcome = producer.offer(&jobs) => outcome,
+                    outcome = offer => outcome,
                 };
                 let statuses = match outcome {
                     Ok(statuses) => {

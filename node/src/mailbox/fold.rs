@@ -4,6 +4,7 @@
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, GroupBody, Open, Replacement, Target, Trace,
+    client::Notify,
     cluster::{
         ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, OPENED, RowFields,
         Standing,
@@ -12,6 +13,7 @@ use tertulia_wire::{
 };
 
 use super::{deletion, following, rewind};
+use crate::store::entry::mentions;
 
 /// How many of a user's own messages after the read mark an inbox row tracks. Older ones may count as unread until the
 /// user has caught up.
@@ -45,6 +47,12 @@ pub struct EventFacts {
     pub hides_presence: bool,
     /// Whether the back end opens a direct conversation with it.
     pub opens: bool,
+    /// The group's default, if the event carries it.
+    pub default_notify: Option<Notify>,
+    /// The joining users who start with mentions, because the group is at its limit.
+    pub over_limit: Box<[UserId]>,
+    /// Whom a large group's message mentions by name. Not used by the row.
+    pub mentioned: Box<[UserId]>,
     /// Set if the event transfers a membership in an account merge.
     pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
@@ -83,12 +91,20 @@ impl EventFacts {
             has_key: false,
             hides_presence: false,
             opens: false,
+            default_notify: None,
+            over_limit: Box::default(),
+            mentioned: Box::default(),
             inheritance: None,
             trace: None,
             deletes: None,
         };
         match record.kind {
-            EventKind::Message => facts.counts_as_message = !record.is_silent(),
+            EventKind::Message => {
+                facts.counts_as_message = !record.is_silent();
+                if size_of(&facts.view) == GroupSize::Large {
+                    facts.mentioned = mentions(record.kind, &record.body).users.into();
+                }
+            }
             EventKind::Delete => facts.deletes = record.target.map(Box::new),
             EventKind::Left => facts.ends_conversation = record.ends_conversation(),
             EventKind::Updated => {
@@ -115,6 +131,9 @@ impl EventFacts {
         let Ok(body) = decode_group(&record.body) else { return };
         self.settings_seq = body.settings_seq.or(body.settings.get().map(|it| it.seq));
         self.first_seq = body.first_seq;
+        self.default_notify = body.notify;
+        self.over_limit =
+            body.members.iter().skip(body.over_limit_from.unwrap_or(usize::MAX)).map(|it| it.user).collect();
         self.opens = body.changed.iter().any(|name| name == OPENED);
         self.is_bookkeeping = record.kind == EventKind::Updated
             && !body.changed.is_empty()
@@ -279,7 +298,31 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     }
     inherit(&mut begun, row, user, event);
     note_acceptance(&mut begun, user, event);
+    if matches!(event.kind, EventKind::Created | EventKind::Joined) {
+        // The group forgets a choice when its member joins again. It need not know of one for less than its default.
+        let choice = match notify_of(&begun).0 {
+            Notify::Nothing => Notify::Nothing,
+            _ if event.over_limit.contains(&user) => Notify::Mentions,
+            Notify::All => Notify::Unset,
+            choice => choice,
+        };
+        set_notify(&mut begun, (choice, event.default_notify.unwrap_or_default()));
+    }
     begun
+}
+
+/// The user's choice of notifications, and the group's default.
+pub fn notify_of(row: &InboxRow) -> (Notify, Notify) {
+    row.fields.get().and_then(|it| it.kept.as_ref()).map(|kept| (kept.notify, kept.default_notify)).unwrap_or_default()
+}
+
+fn set_notify(row: &mut InboxRow, new: (Notify, Notify)) {
+    if notify_of(row) != new {
+        row.fields.change(|fields| {
+            let kept = fields.kept.get_or_insert_default();
+            ((kept.notify, kept.default_notify), kept.version) = (new, kept.version + 1);
+        });
+    }
 }
 
 /// If the event merges another user into this one: the row starts where that user's did, and keeps what either has read.
@@ -342,6 +385,9 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
     };
     if event.settings_seq.is_some() {
         changed.fields = with_settings(changed.fields, event);
+    }
+    if let Some(default) = event.default_notify {
+        set_notify(&mut changed, (notify_of(row).0, default));
     }
     if event.is_bookkeeping || event.is_hidden_from(user) {
         changed.last_at_ms = row.last_at_ms;

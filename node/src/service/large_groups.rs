@@ -3,7 +3,10 @@
 use std::{cmp::Reverse, collections::HashMap, time::Duration};
 
 use tertulia_shard_map::{ConversationId, Rev, Seq};
-use tertulia_wire::cluster::{Head, InboxPosition, InboxRow, Refusal};
+use tertulia_wire::{
+    client::Notify,
+    cluster::{Head, InboxPosition, InboxRow, Refusal},
+};
 use tokio::time::timeout;
 
 use super::Shared;
@@ -35,14 +38,15 @@ pub(super) fn add_changed(page: &mut Vec<StoredInboxRow>, large: &[StoredInboxRo
     has_more
 }
 
-/// The rows without those of hidden conversations. A large group is hidden only if its owner has no later event, so it stays while
-/// that does not answer.
-pub(super) async fn without_hidden(shared: &Shared, mut rows: Vec<UnreadRow>) -> Vec<UnreadRow> {
+/// Makes hidden conversations count nothing for the badge. A large group is hidden only if its owner has no later event, so it
+/// counts while that does not answer.
+pub(super) async fn leave_out_hidden(shared: &Shared, rows: &mut [UnreadRow]) {
     let large = rows.iter().filter(|row| row.is_of_large_group() && row.hidden_seq.is_some()).take(CURRENT_MAX);
     let heads = heads(shared, large.map(|row| row.span.conversation).collect()).await.unwrap_or_default();
     let last_seq = |row: &UnreadRow| row.span.last_seq.or_else(|| Some(heads.get(&row.span.conversation)?.last_seq));
-    rows.retain(|row| last_seq(row).is_none_or(|last| row.hidden_seq < Some(last)));
-    rows
+    for row in rows.iter_mut().filter(|row| last_seq(row).is_some_and(|last| row.hidden_seq >= Some(last))) {
+        row.span.badge = Notify::Nothing;
+    }
 }
 
 fn position(row: &InboxRow) -> InboxPosition {

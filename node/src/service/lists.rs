@@ -7,17 +7,19 @@ use tertulia_runtime::{clock, rpc::Responder};
 use tertulia_shard_map::{ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     Role, Trace,
+    client::Notify,
     cluster::{
         CallReply, DirectoryPosition, LIST_ITEMS_MAX, ListCall, ListReply, PreviewRecord, Reader, Refusal, UnreadSpan,
+        UnreadSpans,
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
 };
 use tokio::time::Instant;
 
-use super::{NodeService, Shared, directory, large_groups::without_hidden, mailboxes};
+use super::{NodeService, Shared, directory, large_groups::leave_out_hidden, mailboxes};
 use crate::{
     cluster::slots::Serving,
-    store::{PreviewDetail, ServedSpan, ServedUser, UnreadRow, page_bytes},
+    store::{CountedFor, PreviewDetail, ServedSpan, ServedUser, UnreadRow, page_bytes},
 };
 
 /// The previews of one statement, and the statements that one call runs at once.
@@ -31,7 +33,7 @@ impl NodeService {
     pub(super) fn list_call(&self, trace: Option<Trace>, call: ListCall, reply: Responder) {
         // A call that spans slots counts as one read of the first slot's store.
         let first = match &call {
-            ListCall::Unread { user } | ListCall::Rows { user, .. } => self.slot(|map| map.slot_of_user(*user)),
+            ListCall::Unread { user, .. } | ListCall::Rows { user, .. } => self.slot(|map| map.slot_of_user(*user)),
             ListCall::Reactions(read) => self.slot(|map| map.slot_of_conversation(read.conversation)),
             ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
             ListCall::Online { users, .. } => self.first_served(users, slot_of_user),
@@ -80,18 +82,19 @@ fn slot_of_user(map: &ShardMap, user: &UserId) -> Slot {
 async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -> Result<ListReply, Refusal> {
     let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
     match call {
-        ListCall::Unread { user } => {
-            let (spans, further) = badge_spans(shared, (slot, serving), user).await?;
-            Ok(ListReply::Unread { spans, further })
+        ListCall::Unread { user, with_rest } => {
+            unread_spans(shared, (slot, serving), user, with_rest).await.map(ListReply::Unread)
         }
         ListCall::Rows { conversations, .. } if conversations.len() > LIST_ITEMS_MAX => Err(too_many()),
         ListCall::Rows { user, conversations } => {
             mailboxes::rows(shared, (slot, serving), user, &conversations).await.map(ListReply::Rows)
         }
-        ListCall::Previews { user, spans } => {
-            Ok(ListReply::Previews(previews(shared, user, spans, PreviewDetail::Full).await))
+        ListCall::Previews { user, spans, blocked } => Ok(ListReply::Previews(
+            previews(shared, &CountedFor::new(user, &blocked), spans, PreviewDetail::Full).await,
+        )),
+        ListCall::Counts { user, spans, blocked } => {
+            Ok(ListReply::Previews(counts(shared, &CountedFor::new(user, &blocked), spans).await))
         }
-        ListCall::Counts { user, spans } => Ok(ListReply::Previews(counts(shared, user, spans).await)),
         ListCall::Reactions(mut read) => {
             read.limit = read.limit.clamp(1, MEMBERS_PAGE_MAX);
             let page = store.reactions(at, &read).await.map_err(|error| shared.refusal(&error))?;
@@ -123,14 +126,22 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     }
 }
 
-/// The spans that count for the user's badge, and the unread messages of further ones.
-pub(super) async fn badge_spans(
+/// The spans that count for the user's badge, and the others if they are asked for.
+pub(super) async fn unread_spans(
     shared: &Shared,
     at: (Slot, Serving),
     user: UserId,
-) -> Result<(Vec<UnreadSpan>, u64), Refusal> {
-    let rows = without_hidden(shared, mailboxes::unread_rows(shared, at, user).await?).await;
-    Ok(UnreadRow::badge_spans(rows, clock::unix_ms()))
+    with_rest: bool,
+) -> Result<UnreadSpans, Refusal> {
+    let (mut rows, mut blocked) = mailboxes::unread_rows(shared, at, user).await?;
+    leave_out_hidden(shared, &mut rows).await;
+    let (mut spans, further) = UnreadRow::spans(rows, clock::unix_ms());
+    spans.retain(|span| with_rest || span.badge != Notify::Nothing);
+    if !shared.peers.is_at_level() {
+        spans.iter_mut().for_each(|span| span.badge = Notify::Unset);
+        blocked.clear();
+    }
+    Ok(UnreadSpans { spans, further, blocked })
 }
 
 /// Those of the spans that this node serves.
@@ -147,11 +158,12 @@ fn by_store(shared: &Shared, spans: Vec<UnreadSpan>) -> BTreeMap<StoreId, Vec<Se
 }
 
 /// Counts the spans that this node serves, and reads the log only where it must. A store or slot that fails is left out.
-async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<PreviewRecord> {
+async fn counts(shared: &Shared, whom: &CountedFor, mut spans: Vec<UnreadSpan>) -> Vec<PreviewRecord> {
+    let of_mentions = spans.extract_if(.., |span| span.badge == Notify::Mentions).collect();
     let mut reads = Vec::new();
     for (store, spans) in by_store(shared, spans) {
         reads.push(async move {
-            let counts = shared.stores.get(&store)?.known_counts(user, &spans).await;
+            let counts = shared.stores.get(&store)?.known_counts(whom, &spans).await;
             Some(counts.map_err(|error| shared.refusal(&error)).ok()?.into_iter().zip(spans))
         });
     }
@@ -162,19 +174,26 @@ async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<Pr
             None => unknown.push(span),
         }
     }
-    found.extend(previews(shared, user, unknown, PreviewDetail::Count).await);
+    for (spans, detail) in [(unknown, PreviewDetail::Count), (of_mentions, PreviewDetail::Mentions)] {
+        found.extend(previews(shared, whom, spans, detail).await);
+    }
     found
 }
 
 /// Reads the previews of the spans that this node serves, and returns as many as fit in a page. A store or slot that fails
 /// is left out.
-async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> Vec<PreviewRecord> {
+async fn previews(
+    shared: &Shared,
+    whom: &CountedFor,
+    spans: Vec<UnreadSpan>,
+    detail: PreviewDetail,
+) -> Vec<PreviewRecord> {
     let (by_store, until, mut reads) = (by_store(shared, spans), Instant::now() + BEGIN_WITHIN, Vec::new());
     for (store, spans) in &by_store {
         for spans in spans.chunks(PREVIEWS_TOGETHER) {
             reads.push(async move {
                 let store = shared.stores.get(store).filter(|_| Instant::now() < until)?;
-                store.previews(user, spans, detail).await.map_err(|error| shared.refusal(&error)).ok()
+                store.previews(whom, spans, detail).await.map_err(|error| shared.refusal(&error)).ok()
             });
         }
     }

@@ -50,7 +50,7 @@ pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId, user: Use
 }
 
 /// Reads the user's mailbox in the owner's memory, with all that was delivered before.
-async fn read_mailbox<T: Send + 'static>(
+pub(super) async fn read_mailbox<T: Send + 'static>(
     shared: &Shared,
     (slot, serving): (Slot, Serving),
     (user, part): (UserId, Part),
@@ -180,12 +180,12 @@ async fn complete_rows(
     Ok(known.into_values().flatten().chain(stored.map_err(|error| shared.refusal(&error))?.into_values()).collect())
 }
 
-/// The user's rows that may have unread messages.
+/// The user's rows that may have unread messages, and the users whose messages do not count in them.
 pub(super) async fn unread_rows(
     shared: &Shared,
     (slot, serving): (Slot, Serving),
     user: UserId,
-) -> Result<Vec<UnreadRow>, Refusal> {
+) -> Result<(Vec<UnreadRow>, Vec<UserId>), Refusal> {
     read_mailbox(shared, (slot, serving), (user, Part::Unread), Mailbox::unread_rows).await?.ok_or(Refusal::Internal)
 }
 

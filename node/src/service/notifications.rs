@@ -99,7 +99,7 @@ pub(super) async fn notification(
     let unneeded = |why| Ok(Notification::Unneeded(why));
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     // This also flushes, so that the query sees the user's latest read mark.
-    let unread = unread_rows(&shared, (slot, serving), user).await?;
+    let (unread, _) = unread_rows(&shared, (slot, serving), user).await?;
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let (facts, devices) = facts.map_err(|error| shared.refusal(&error))?;
     // Two kinds of job can be needed although the tracker does not know them: a retried dead letter, and a job that a
@@ -152,7 +152,7 @@ fn reason_against(facts: NoticeFacts, mentioned: bool, now_ms: i64) -> Option<Un
         Some(Unneeded::Blocked)
     } else if facts.quiet.include(now_ms) {
         Some(Unneeded::QuietHours)
-    } else if facts.muted_until_ms > now_ms && !mentioned {
+    } else if facts.muted_until_ms > now_ms && !mentioned || !facts.notify.admits(mentioned) {
         Some(Unneeded::Muted)
     } else {
         None
@@ -162,12 +162,12 @@ fn reason_against(facts: NoticeFacts, mentioned: bool, now_ms: i64) -> Option<Un
 #[cfg(test)]
 mod tests {
     use tertulia_shard_map::{DeviceId, NodeId, RouterId, Seq, WorkerId};
-    use tertulia_wire::cluster::Platform;
+    use tertulia_wire::{client::Notify, cluster::Platform};
 
     use super::*;
 
     #[test]
-    fn a_mention_overrides_a_mute_but_not_quiet_hours_or_a_block() {
+    fn a_mention_overrides_a_mute_but_not_the_choice_of_nothing_quiet_hours_or_a_block() {
         let quiet = QuietHours::default();
         let open = NoticeFacts {
             muted_until_ms: 0,
@@ -177,6 +177,7 @@ mod tests {
             read_seq: Seq::ZERO,
             last_seq: Seq::ZERO,
             hides_previews: false,
+            notify: Notify::All,
         };
         let muted = NoticeFacts { muted_until_ms: 100, ..open };
         let quiet = NoticeFacts { quiet: QuietHours { from_minute: 0, to_minute: 1, utc_offset: 0 }, ..open };
@@ -184,6 +185,8 @@ mod tests {
         for (facts, plain, mentioned) in [
             (open, None, None),
             (muted, Some(Unneeded::Muted), None),
+            (NoticeFacts { notify: Notify::Mentions, ..open }, Some(Unneeded::Muted), None),
+            (NoticeFacts { notify: Notify::Nothing, ..open }, Some(Unneeded::Muted), Some(Unneeded::Muted)),
             (quiet, Some(Unneeded::QuietHours), Some(Unneeded::QuietHours)),
             (blocked, Some(Unneeded::Blocked), Some(Unneeded::Blocked)),
             (NoticeFacts { disabled: true, ..open }, Some(Unneeded::NoDevice), Some(Unneeded::NoDevice)),

@@ -7,13 +7,14 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
 use tertulia_runtime::rpc::Responder;
-use tertulia_shard_map::{ConversationId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     Open, Trace,
     cluster::{
         CallReply, ConversationHeading, ConversationRead, ConversationSubject, GroupSize, InboxRead, InboxRow,
         ListCall, ListReply, NotifyCall, NotifyReply, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject,
         Reader, Refusal, UnreadSpan,
+        call::notify::{Choose, SkipUnread},
     },
 };
 use tokio::time::timeout;
@@ -21,13 +22,15 @@ use tokio::time::timeout;
 use super::{
     NodeService, Shared,
     calls::pass,
-    lists::badge_spans,
-    mailboxes::{flush, inbox},
+    lists::unread_spans,
+    mailboxes::{flush, inbox, read_mailbox},
     notifications::record,
 };
 use crate::{
     cluster::slots::Serving,
     jobs::notify::{Item, NotificationNeed},
+    log::append::Request,
+    mailbox::{Mailbox, Part},
     store::{
         StoredAttempts, StoredDevice,
         entry::{is_announcement, mentions},
@@ -52,8 +55,18 @@ impl NodeService {
     pub(super) fn notify_call(&self, trace: Option<Trace>, call: NotifyCall, reply: Responder) {
         let (user, place) = match call {
             NotifyCall::Unread { user } => return self.unread_for_icon(trace, user, reply),
-            NotifyCall::Counts { user, spans } => {
-                return self.list_call(trace, ListCall::Counts { user, spans }, reply);
+            NotifyCall::Counts { user, spans, blocked } => {
+                return self.list_call(trace, ListCall::Counts { user, spans, blocked }, reply);
+            }
+            NotifyCall::Choose { conversation, user, notify } => {
+                return self.write(Request::Choose(Choose { conversation, user, notify }), trace, reply);
+            }
+            NotifyCall::SkipUnread { conversation, user, up_to } => {
+                return self.write(Request::SkipUnread(SkipUnread { conversation, user, up_to }), trace, reply);
+            }
+            NotifyCall::Bulletin { slots, news } => {
+                let Some(map) = self.shared.map.borrow().clone() else { return reply.refuse(Refusal::NotServing) };
+                return self.shared.notify.bulletin(slots, news, map.slot_count(), reply);
             }
             NotifyCall::Heading { user, conversation } => {
                 (user, self.slot(|map| map.slot_of_conversation(conversation)))
@@ -77,10 +90,10 @@ impl NodeService {
     fn unread_for_icon(&self, trace: Option<Trace>, user: UserId, reply: Responder) {
         pass(self.of_user(user), reply, |slot, serving, reply| {
             self.read(serving, trace, reply, |shared| async move {
-                let (spans, further) = badge_spans(&shared, (slot, serving), user).await?;
+                let unread = unread_spans(&shared, (slot, serving), user, false).await?;
                 let read = |span: &UnreadSpan| Item { slot, user, conversation: span.conversation, seq: span.read_seq };
-                shared.notify.counted(spans.iter().map(read).collect());
-                Ok(CallReply::List(Box::new(ListReply::Unread { spans, further })))
+                shared.notify.counted(unread.spans.iter().map(read).collect());
+                Ok(CallReply::List(Box::new(ListReply::Unread(unread))))
             });
         });
     }
@@ -98,14 +111,28 @@ impl UserCall {
             }
             NotifyCall::Attempts { .. } => Ok(NotifyReply::Attempts(self.stored().await?.attempts)),
             NotifyCall::Explain { .. } => self.explain().await.map(NotifyReply::Explained),
-            NotifyCall::FirstPending { user, conversation } => {
-                // Flush first: a session can have a message before the inbox writer has made its notification pending.
-                flush(&self.shared, self.slot, self.serving.store, user).await?;
-                let first = self.shared.notify.first_pending(self.slot, user, conversation).await;
-                first.map(NotifyReply::FirstPending).ok_or(Refusal::NotServing)
+            NotifyCall::FirstPending { conversation, .. } => {
+                self.first_pending(conversation).await.map(NotifyReply::FirstPending)
             }
-            NotifyCall::Unread { .. } | NotifyCall::Counts { .. } => Err(Refusal::Internal),
+            NotifyCall::Unread { .. }
+            | NotifyCall::Counts { .. }
+            | NotifyCall::Choose { .. }
+            | NotifyCall::SkipUnread { .. }
+            | NotifyCall::Bulletin { .. } => Err(Refusal::Internal),
         }
+    }
+
+    /// Waits for the inbox writer, because a session can have a message before its notification is pending. In a large group that
+    /// can take a minute, so there all messages count as pending.
+    async fn first_pending(&self, conversation: ConversationId) -> Result<Option<Seq>, Refusal> {
+        let Self { ref shared, slot, serving, user } = *self;
+        let is_large = move |mailbox: &Mailbox| mailbox.is_in_large_group(conversation);
+        if conversation.is_direct() {
+            flush(shared, slot, serving.store, user).await?;
+        } else if read_mailbox(shared, (slot, serving), (user, Part::Head), is_large).await? {
+            return Ok(Some(Seq::ZERO.next()));
+        }
+        shared.notify.first_pending(slot, user, conversation).await.ok_or(Refusal::NotServing)
     }
 
     async fn heading(&self, conversation: ConversationId) -> Result<ConversationHeading, Refusal> {
@@ -171,6 +198,7 @@ impl UserCall {
                 continue;
             }
             let mentioned = mentions(event.kind, &event.body);
+            let is_mention = mentioned.all || mentioned.users.contains(&user);
             let is_announced = row.is_of_follower()
                 && is_announcement(
                     &event,
@@ -182,11 +210,9 @@ impl UserCall {
                 "no_device"
             } else if event.is_silent() {
                 "silent"
-            } else if row.size == GroupSize::Large
-                && !is_announced
-                && !mentioned.all
-                && !mentioned.users.contains(&user)
-            {
+            } else if !row.notify().admits(is_mention) {
+                "muted"
+            } else if row.size == GroupSize::Large && !is_announced && !is_mention {
                 "large_group"
             } else if marks.delivered_seq.max(marks.read_seq) >= seq {
                 "seen"

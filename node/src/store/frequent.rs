@@ -38,7 +38,7 @@ pub fn frequent_statements(slot: i32) -> Vec<(&'static str, String)> {
     let of_keys = [
         ("history", history::HISTORY, "uuid uuid int bigint bigint bigint"),
         ("conversation", overview::CONVERSATION, "uuid uuid int"),
-        ("previews", previews::PREVIEW, "uuid uuid int bigint bigint bigint bool bool bigint bigint bigint"),
+        ("previews", previews::PREVIEW, "uuid uuid int bigint bigint bigint bool bool bigint bigint bigint bytea"),
         ("intact", previews::INTACT, "uuid uuid int bigint"),
         ("facts", notices::FACTS, "uuid uuid uuid uuid"),
         ("profiles", profiles::PROFILES, "uuid"),

@@ -219,7 +219,9 @@ impl Found {
                 }
                 ConversationView::Group { size: GroupSize::Small, .. } => true,
                 ConversationView::Group { size: GroupSize::Large, .. } => {
-                    self.named.all || self.change.as_ref().is_some_and(|change| change.became_large)
+                    let is_update = event.record.kind == EventKind::Updated;
+                    let changes_rows = |it: &GroupBody| it.became_large || is_update && it.notify.is_some();
+                    self.named.all || self.change.as_ref().is_some_and(changes_rows)
                 }
             },
             DeliverEntry::Standing(standing) => matches!(standing.view, ConversationView::Direct { blocked: true, .. }),

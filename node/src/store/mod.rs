@@ -54,6 +54,7 @@ pub use conversation::duplicates::{DuplicateKey, StoredEvent};
 pub use conversation::followers::{StoredFollower, StoredFollowers};
 pub use conversation::history::{FoundHistory, OwnReaction, ReaderView, page_bytes};
 pub use conversation::imported::{FoundEvent, SoughtEvent, SoughtReaction};
+pub use conversation::listeners::{ListenersMessage, RecentEvent};
 pub use conversation::previews::{PreviewDetail, ServedSpan};
 pub use conversation::responses::StoredReactions;
 pub use conversation::sequel::{Sequel, SequelKey};
@@ -93,6 +94,7 @@ pub use user::notices::{
 };
 pub use user::profiles::{NameFrom, StoredProfile};
 pub use user::push_attempts::{StoredAttempts, StoredShown};
+pub use user::unread_counts::CountedFor;
 pub use user::unread_rows::{UnreadRow, UnreadRows};
 
 /// A statement that takes longer is cancelled by Postgres; its outcome is then known: not committed.

@@ -8,15 +8,16 @@ use std::{
     time::Duration,
 };
 
-use futures_util::{StreamExt, future::OptionFuture, stream};
+use futures_util::{StreamExt, stream};
 use serde::Serialize;
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
     client::{ConversationPreview, ConversationRow, Event, OnlineMembers, PreviewPage, Reply, SyncPage},
     cluster::{
-        Approach, BlocksRead, ConversationRead, ConversationView, GroupSize, InboxRow, LIST_ITEMS_MAX, MembersRead,
-        PreviewFields, PreviewRecord, Reader, Refusal, StrangersRead, SyncRead, UnreadSpan,
+        Approach, BlocksRead, ConversationRead, ConversationView, GroupSize, InboxRow, LEVEL, LIST_ITEMS_MAX,
+        MembersRead, PreviewFields, PreviewRecord, Reader, Refusal, StrangersRead, SyncRead, UNCOUNTED_USERS_MAX,
+        UnreadSpan, UnreadSpans,
         call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX, PREVIEW_PAGE_BYTES, PREVIEW_TEXT_BYTES},
@@ -30,17 +31,16 @@ use super::{
 };
 
 const OWNERS_AT_ONCE: usize = 16;
-/// One page of the users whom a user blocks.
-const BLOCKS_READ: u32 = 500;
 /// How long a reply waits for the further owners. `badge:get` has nothing else to return, so it waits until its deadline.
 const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 impl Steps<'_> {
-    pub(super) async fn sync_with_previews(&self, read: SyncRead) -> Result<Reply, Failure> {
+    pub(super) async fn sync(&self, read: SyncRead, with_previews: bool) -> Result<Reply, Failure> {
         let mut page = self.ask(Key::User(read.user), read.clone()).await?;
-        let badge = OptionFuture::from((!page.has_more).then(|| self.badge_of_page(read.user)));
-        let (conversations, badge) = tokio::join!(self.previewed(read.user, std::mem::take(&mut page.rows)), badge);
-        Ok(Reply::SyncPage(SyncPage { conversations, badge: badge.flatten(), ..sync_page(page) }))
+        let totals = self.totals(read.user, page.unread_total, !page.has_more, with_previews);
+        let rows = self.listed(read.user, std::mem::take(&mut page.rows), with_previews);
+        let (conversations, (unread_total, badge)) = tokio::join!(rows, totals);
+        Ok(Reply::SyncPage(SyncPage { conversations, unread_total, badge, ..sync_page(page) }))
     }
 
     /// The first of these rows that fit in a page, with short previews.
@@ -56,30 +56,29 @@ impl Steps<'_> {
         Reply::PreviewPage(PreviewPage::new(rows, fitting < all))
     }
 
-    /// Converts inbox rows for the client, and adds the previews whose owners answer in time.
-    pub async fn previewed(&self, user: UserId, rows: Vec<InboxRow>) -> Vec<ConversationRow> {
-        self.previewed_as(user, rows, |_| {}).await
+    /// Converts inbox rows for the client. It can add the previews whose owners answer in time.
+    pub async fn listed(&self, user: UserId, rows: Vec<InboxRow>, with_previews: bool) -> Vec<ConversationRow> {
+        if with_previews {
+            self.previewed_as(user, rows, |_| {}).await
+        } else {
+            rows.into_iter().map(conversation_row).collect()
+        }
     }
 
-    /// Removes mentions by blocked users from the previews' counts. They stay if the user's mailbox does not answer.
-    async fn drop_blocked_mentions(&self, user: UserId, mut previews: Vec<&mut PreviewRecord>) {
-        previews.retain(|preview| preview.unread_mentions > 0);
-        if previews.is_empty() {
-            return;
+    /// The users whose messages do not count in these spans. They do if the user's mailbox does not answer.
+    async fn blocked(&self, user: UserId, spans: &[UnreadSpan]) -> Vec<UserId> {
+        if self.routes.level() < LEVEL || spans.iter().all(|span| span.unread == 0 || span.conversation.is_direct()) {
+            return Vec::new();
         }
-        let read = BlocksRead { user, after: None, limit: BLOCKS_READ };
-        let Ok(blocked) = self.ask(Key::User(user), read).await else { return };
-        for preview in previews {
-            let senders = preview.fields.get().into_iter().flat_map(|fields| &fields.mentioned_by);
-            let of_blocked = senders.filter(|(sender, _)| blocked.users.contains(sender)).map(|(_, count)| count).sum();
-            preview.unread_mentions = preview.unread_mentions.saturating_sub(of_blocked);
-        }
+        let read = BlocksRead { user, after: None, limit: UNCOUNTED_USERS_MAX as u32 };
+        self.ask(Key::User(user), read).await.map(|page| page.users).unwrap_or_default()
     }
 
     async fn previewed_as(&self, user: UserId, rows: Vec<InboxRow>, change: fn(&mut Event)) -> Vec<ConversationRow> {
         let spans: Vec<_> = rows.iter().filter(|row| row.left_seq.is_none()).map(UnreadSpan::of).collect();
-        let mut found = self.briefly().previews(&spans, |spans| call::list::Previews { user, spans }).await;
-        self.briefly().drop_blocked_mentions(user, found.values_mut().collect()).await;
+        let blocked = self.briefly().blocked(user, &spans).await;
+        let request = |spans| call::list::Previews { user, spans, blocked: blocked.clone() };
+        let mut found = self.briefly().previews(&spans, request).await;
         let mut rows: Vec<ConversationRow> = rows.into_iter().map(conversation_row).collect();
         let (mut room, mut missing) = (HISTORY_PAGE_BYTES, Vec::new());
         for row in &mut rows {
@@ -111,7 +110,8 @@ impl Steps<'_> {
         if spans.is_empty() {
             return Vec::new();
         }
-        let found = self.briefly().previews(&spans, |spans| call::list::Previews { user, spans }).await;
+        let found =
+            self.briefly().previews(&spans, |spans| call::list::Previews { user, spans, blocked: Vec::new() }).await;
         let is_hidden = |row: &&InboxRow| {
             found.get(&row.conversation).is_some_and(|it| {
                 it.fields.get().is_some_and(|fields| fields.hidden_until_message)
@@ -121,16 +121,30 @@ impl Steps<'_> {
         rows.iter().filter(is_hidden).map(|it| it.conversation).collect()
     }
 
-    /// The badge count for a page of conversations. `None` if it is not available in time.
-    pub async fn badge_of_page(&self, user: UserId) -> Option<u64> {
-        self.briefly().badge(user).await.ok()
+    /// A page's `unread_total` and `badge`. `by_rows` is the total of the inbox rows, which also counts messages that are gone. It
+    /// stands unless the page `is_whole`, and the messages are counted in time.
+    pub async fn totals(&self, user: UserId, by_rows: u64, is_whole: bool, with_badge: bool) -> (u64, Option<u64>) {
+        let counted = match by_rows {
+            _ if !is_whole => None,
+            0 => Some((Some(0), 0)),
+            _ => self.briefly().count(user, self.routes.level() >= LEVEL).await.ok(),
+        };
+        let (total, badge) = counted.unzip();
+        (total.flatten().unwrap_or(by_rows), badge.filter(|_| with_badge))
     }
 
     pub(super) async fn badge(&self, user: UserId) -> Result<u64, Failure> {
-        let (spans, further) = self.ask(Key::User(user), call::list::Unread { user }).await?;
-        let found = self.previews(&spans, |spans| call::list::Counts { user, spans }).await;
-        let count = |span: &UnreadSpan| found.get(&span.conversation).map_or(span.unread, |it| it.unread_visible);
-        Ok(further + spans.iter().map(count).sum::<u64>())
+        Ok(self.count(user, false).await?.1)
+    }
+
+    /// All unread messages, if they are asked for and not in too many conversations, and the badge.
+    async fn count(&self, user: UserId, with_rest: bool) -> Result<(Option<u64>, u64), Failure> {
+        let UnreadSpans { spans, further, blocked } =
+            self.ask(Key::User(user), call::list::Unread { user, with_rest }).await?;
+        let found = self.previews(&spans, |spans| call::list::Counts { user, spans, blocked: blocked.clone() }).await;
+        let counts = spans.iter().map(|span| span.count(found.get(&span.conversation)));
+        let (total, badge) = counts.fold((0, further), |sums, counts| (sums.0 + counts.0, sums.1 + counts.1));
+        Ok(((with_rest && spans.len() < LIST_ITEMS_MAX).then_some(total), badge))
     }
 
     async fn previews<R: Request<Reply = Vec<PreviewRecord>>>(
@@ -208,15 +222,8 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         unread_mentions,
         fields,
     } = record;
-    let PreviewFields {
-        title,
-        hidden_until_message,
-        picture_from_app,
-        encrypted,
-        encryption,
-        encryption_on,
-        mentioned_by: _,
-    } = fields.value();
+    let PreviewFields { title, hidden_until_message, picture_from_app, encrypted, encryption, encryption_on } =
+        fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         // A list shows only the text, and a page has limited room for previews.

@@ -19,7 +19,7 @@ use tertulia_wire::{
 use super::{
     Caller, Failure, Planned, Query, ReplyContext, Steps, Work,
     profiles::ProfilesRead,
-    reply::{conversation_info, history_page, member_page, shown, sync_page},
+    reply::{conversation_info, history_page, member_page, shown},
     schedule,
 };
 
@@ -187,8 +187,7 @@ impl Steps<'_> {
                 let as_reader = |reader| ReactionsRead { reader, ..read.clone() };
                 Reply::ReactionPage(self.ask_as_member_or_viewer(read.conversation, reader, as_reader).await?)
             }
-            Read::Sync { read, previews: false } => Reply::SyncPage(sync_page(self.ask(mailbox, read).await?)),
-            Read::Sync { read, previews: true } => Box::pin(self.sync_with_previews(read)).await?,
+            Read::Sync { read, previews } => Box::pin(self.sync(read, previews)).await?,
             Read::NewestPreviews(read) => Box::pin(self.preview_page(user, self.ask(mailbox, read).await?.rows)).await,
             Read::Previews(conversations) => {
                 let rows = self.ask(mailbox, call::list::Rows { user, conversations }).await?;

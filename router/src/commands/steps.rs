@@ -5,7 +5,7 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
-    client::{Invitation, Kept, KeptChange, Readability, UnreadableRange},
+    client::{Invitation, Kept, KeptChange, Notify, Readability, UnreadableRange},
     cluster::{
         Action, Append, Appended, Authority, Block, BlockChange, BlocksRead, Call, CallReply, ConversationRead, Keep,
         Mark, Mute, ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications,
@@ -147,7 +147,31 @@ impl Steps<'_> {
                 Err(failure) => return Err(failure),
             }
         }
-        self.keep_in_row(keep).await
+        let Some(mut notify) = keep.change.get().and_then(|it| it.notify).filter(|_| !conversation.is_direct()) else {
+            return self.keep_in_row(keep).await;
+        };
+        // The group's owner must count among its listeners all whose rows say so. It learns of such a choice first, which it can
+        // refuse, and then of what the row has, because another device may be choosing too.
+        if matches!(notify, Notify::All | Notify::Unset) {
+            self.choose(user, conversation, notify).await?;
+        }
+        let kept = self.keep_in_row(keep).await?;
+        loop {
+            self.choose(user, conversation, notify).await?;
+            let now = self.keep_in_row(Keep::new(user, conversation, KeptChange::default())).await?.value().notify;
+            if now == notify {
+                return Ok(kept);
+            }
+            notify = now;
+        }
+    }
+
+    /// Does nothing for a follower or a former member.
+    async fn choose(&self, user: UserId, conversation: ConversationId, notify: Notify) -> Result<(), Failure> {
+        match self.ask(Key::Conversation(conversation), call::notify::Choose { conversation, user, notify }).await {
+            Err(Failure::Refused(Refusal::NotFound)) => Ok(()),
+            chosen => chosen,
+        }
     }
 
     /// Writes an unreadable range to the inbox row of the range's other user. Returns the range, or `None` if it is

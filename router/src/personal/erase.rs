@@ -8,14 +8,14 @@ use std::{collections::HashSet, time::Duration};
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{ConversationId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, Level, Seq, UserId};
 use tertulia_wire::{
     Custom, EventKind, EventRecord, MessageBody, Open, ReactionBody, ReactionChange,
     audit::{Act, Actor, Outcome},
-    client::KeptChange,
+    client::{KeptChange, Notify},
     cluster::{
         Action, Append, AppendFacts, Authority, Block, BlockChange, ErasedRows, FollowAction, HistoryRange,
-        HistoryRead, Involvement, Keep, ListedErasure, PersonalJobKind, Reader, Refusal, Withdrawal, call,
+        HistoryRead, Involvement, Keep, LEVEL, ListedErasure, PersonalJobKind, Reader, Refusal, Withdrawal, call,
         erasure_temp_id, removed, server_temp_id,
     },
     decode_message, decode_reaction,
@@ -250,7 +250,7 @@ impl Attempt {
     async fn erase_kept(&self) -> anyhow::Result<()> {
         for row in self.context.calls.inbox(self.user).await? {
             let mut kept = row.fields.value().kept.unwrap_or_default();
-            if !clear_kept().apply(&mut kept).is_empty() {
+            if !clear_kept(LEVEL).apply(&mut kept).is_empty() {
                 self.forget_kept(self.user, row.conversation).await?;
                 self.count(removed::KEPT, 1);
             }
@@ -259,7 +259,7 @@ impl Attempt {
     }
 
     pub(super) async fn forget_kept(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<()> {
-        let keep = Keep::new(user, conversation, clear_kept());
+        let keep = Keep::new(user, conversation, clear_kept(self.context.calls.0.level()));
         self.context.calls.ask(Key::User(user), keep).await.map(drop)
     }
 
@@ -308,7 +308,7 @@ fn has_same_words(one: &EventRecord, other: &EventRecord) -> bool {
 
 /// A change that clears a user's own state of a conversation. It lists every field, so that a new one is a compile
 /// error.
-fn clear_kept() -> KeptChange {
+fn clear_kept(level: Level) -> KeptChange {
     KeptChange {
         pinned: Some(false),
         archived: Some(false),
@@ -318,6 +318,7 @@ fn clear_kept() -> KeptChange {
         draft: Some(String::new()),
         custom: Some(Custom::default()),
         cleared_seq: None,
+        notify: (level >= LEVEL).then_some(Notify::Unset),
     }
 }
 

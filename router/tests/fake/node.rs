@@ -363,7 +363,7 @@ impl Service for Scripted {
 
 fn empty_list(call: &ListCall) -> ListReply {
     match call {
-        ListCall::Unread { .. } => ListReply::Unread { spans: Vec::new(), further: 0 },
+        ListCall::Unread { .. } => ListReply::Unread(Default::default()),
         ListCall::Previews { .. } | ListCall::Counts { .. } => ListReply::Previews(Vec::new()),
         ListCall::Bans { .. } => ListReply::Bans(BanPage::default()),
         ListCall::Labels { .. } => ListReply::Labels(Vec::new()),

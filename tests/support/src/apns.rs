@@ -52,6 +52,8 @@ struct Book {
     accepted: Vec<ApnsPush>,
     /// Those that only set the icon's number.
     badges: Vec<ApnsPush>,
+    /// The last number that each device was sent for its icon, with a notification or alone.
+    icons: HashMap<String, u64>,
     /// Since when a token is unregistered, in Unix milliseconds.
     unregistered_at_ms: HashMap<String, u128>,
     faults: HashMap<String, Refusal>,
@@ -148,6 +150,11 @@ impl FakeApns {
         self.book.lock().badges.iter().rfind(|it| it.token == token)?.payload["aps"]["badge"].as_u64()
     }
 
+    /// The number on the icon of an app that is closed.
+    pub fn icon(&self, token: &str) -> u64 {
+        self.book.lock().icons.get(token).copied().unwrap_or(0)
+    }
+
     pub fn refuse(&self, token: &str, status: u16, reason: &'static str) {
         self.book.lock().faults.insert(token.to_owned(), (status, reason));
     }
@@ -178,6 +185,7 @@ async fn receive(State(on): State<Connection>, Path(token): Path<String>, sent: 
         .and_then(|()| require(body.len() <= 4096, (413, "PayloadTooLarge")))
         .and_then(|()| check(&push));
     let Some((status, reason)) = checked.err().or(book.faults.get(&push.token).copied()) else {
+        book.icons.extend(push.payload["aps"]["badge"].as_u64().map(|number| (push.token.clone(), number)));
         let is_badge = push.payload["aps"].as_object().is_some_and(|aps| aps.keys().eq(["badge"]));
         if is_badge {
             book.badges.push(push)

@@ -165,8 +165,8 @@ fn is_lost(own_ms: Option<i64>, theirs: &[Option<i64>]) -> bool {
 }
 
 fn target_of(device: &NotificationDevice) -> Target {
-    let DeviceOptions { provider, app, sandbox, .. } = device.options.value();
-    let (platform, route) = (platform_of(device.platform), Route { provider, app, sandbox });
+    let DeviceOptions { provider, app, sandbox, draws, .. } = device.options.value();
+    let (platform, route) = (platform_of(device.platform), Route { provider, app, sandbox, draws });
     Target { device: device.device.to_string(), platform, token: device.token.clone(), route }
 }
 

@@ -75,7 +75,7 @@ impl Notifier {
                 body,
                 image: image.clone(),
                 badge: badge.total(),
-                unread_here: badge.of(conversation).unwrap_or(0).max(1),
+                unread_here: badge.of(conversation).map_or(1, |(_, in_badge)| in_badge.max(1)),
                 is_direct: conversation.is_direct(),
                 user: user.clone(),
                 carried: carried.clone().filter(|_| options.events),

@@ -54,6 +54,8 @@ pub struct Route {
     pub app: Option<String>,
     /// Whether the token is from the development environment of APNs.
     pub sandbox: bool,
+    /// Whether the Android app draws its notifications itself, if it has said so.
+    pub draws: Option<bool>,
 }
 
 /// One device to be notified.

@@ -138,7 +138,7 @@ ConversationKind: TypeAlias = Literal["direct", "group", "large_group"]
 
 class _ConversationPreview(TypedDict):
     unread_visible: int
-    """The row's `unread`, without messages that were deleted, have disappeared or have expired."""
+    """The row's `unread`, without messages that were deleted, have disappeared or have expired. In a group, also without those of users whom the user blocks."""
     unread_mentions: int
     """How many of `unread_visible` mention the user, or all members."""
 
@@ -343,6 +343,10 @@ Merged = TypedDict(
         "joined_seq": int,
     },
 )
+
+
+Notify: TypeAlias = Literal["unset", "all", "mentions", "nothing"]
+"""Which messages notify."""
 
 
 PersonalJobState: TypeAlias = Literal["running", "done", "failed", "expired"]
@@ -695,6 +699,8 @@ class ConversationSettings(_ConversationSettings, total=False):
     """The set of rooms that this one is in, such as a course: up to 128 bytes. A grant for the set admits to all of them. Set by the back end, only in groups. Scope: `rooms:write`."""
     keeps_record: bool
     """Whether users can neither delete nor edit messages, nor set timers. It turns a timer off. Erasure, retention and the back end still remove messages. Set by the back end. Scope: `ownership:write`."""
+    notify: Notify
+    """Which messages notify the members who have not chosen. `unset` means `all`, but `mentions` in a large group. It changes to `all` when the group becomes large. Set by the back end, only in groups."""
 
 
 class _Device(TypedDict):
@@ -713,6 +719,7 @@ class Device(_Device, total=False):
     """In lower case, such as `es-mx`."""
     events: bool
     withdraw: bool
+    draws: bool
 
 
 class EncryptedFile(TypedDict):
@@ -774,6 +781,10 @@ class Kept(_Kept, total=False):
 
     unreadable: list[UnreadableRange]
     """Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none."""
+    default_notify: Notify
+    """The group's setting `notify`. Absent if it is `unset`."""
+    notify: Notify
+    """Which messages notify the user, and count for the badge. `unset` follows the group's default."""
 
 
 class _ListedSanction(TypedDict):

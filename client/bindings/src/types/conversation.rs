@@ -2,7 +2,7 @@
 
 use tertulia_client::{ConversationKind, ConversationSummary, RoleName};
 
-use super::{ConversationSettings, Kept, Message};
+use super::{ConversationSettings, Kept, Message, Notify};
 
 /// An entry in the conversation list.
 #[derive(Debug, Clone, uniffi::Record)]
@@ -41,7 +41,8 @@ pub struct Conversation {
     /// Always present. The app decides where pinned, archived and hidden conversations go.
     #[uniffi(default = None)]
     pub kept: Option<Kept>,
-    /// `unread`, without the messages that were deleted, have disappeared or have expired.
+    /// `unread`, without the messages that were deleted, have disappeared or have expired, and in a group without those
+    /// of blocked users.
     #[uniffi(default = 0)]
     pub unread_visible: u64,
     /// How many of those mention the user, or all members.
@@ -50,6 +51,9 @@ pub struct Conversation {
     /// The newest known `message_no`.
     #[uniffi(default = 0)]
     pub last_message_no: u64,
+    /// Which messages notify the user: their own choice, or else the default. Always present.
+    #[uniffi(default = None)]
+    pub notify: Option<Notify>,
 }
 
 impl From<ConversationSummary> for Conversation {
@@ -71,6 +75,7 @@ impl From<ConversationSummary> for Conversation {
             newest,
             settings,
             kept,
+            notify,
             unread_visible,
             unread_mentions,
             last_message_no,
@@ -92,6 +97,7 @@ impl From<ConversationSummary> for Conversation {
             seen_seq: seen_seq.get(),
             settings: Some(settings.into()),
             kept: Some(kept.into()),
+            notify: Some(notify),
             unread_visible,
             unread_mentions,
             last_message_no: last_message_no.get(),

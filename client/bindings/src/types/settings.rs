@@ -157,6 +157,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             spans_teams: _,
             room_set: _,
             keeps_record,
+            notify: _,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -289,6 +290,7 @@ impl ConversationChange {
             spans_teams: None,
             room_set: None,
             keeps_record: None,
+            notify: None,
             r#type: None,
             closed: None,
             closed_reason: None,
@@ -333,6 +335,9 @@ impl From<tertulia_client::Kept> for Kept {
             version: _,
             threads_read: _,
             unreadable: _,
+            // `Conversation` has the value in effect.
+            notify: _,
+            default_notify: _,
             cleared_seq,
             pinned,
             archived,
@@ -376,12 +381,37 @@ pub struct KeptChange {
     /// Like `clear_history`, up to this event.
     #[uniffi(default = None)]
     pub cleared_seq: Option<u64>,
+    /// If the server refuses it, the earlier choice applies again.
+    #[uniffi(default = None)]
+    pub notify: Option<Notify>,
+}
+
+pub type Notify = tertulia_client::Notify;
+
+/// Which messages notify the user, and count for the badge.
+#[uniffi::remote(Enum)]
+#[non_exhaustive]
+pub enum Notify {
+    /// The default applies.
+    Unset,
+    All,
+    Mentions,
+    Nothing,
 }
 
 impl KeptChange {
     pub(crate) fn read(self) -> Fallible<tertulia_client::KeptChange> {
-        let Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom: json, cleared_seq } =
-            self;
+        let Self {
+            pinned,
+            archived,
+            hidden_seq,
+            marked_unread,
+            muted_until_ms,
+            draft,
+            custom: json,
+            cleared_seq,
+            notify,
+        } = self;
         let cleared_seq = cleared_seq.map(Seq::new);
         let (hidden_seq, custom) = (hidden_seq.map(Seq::new), custom(json)?);
         Ok(tertulia_client::KeptChange {
@@ -393,6 +423,7 @@ impl KeptChange {
             draft,
             custom,
             cleared_seq,
+            notify,
         })
     }
 }

@@ -128,6 +128,10 @@ impl Engine {
             Reply::Error(error) if refuses_receipt(&error) && self.outbox.await_uploads(order) => {
                 step.effects.push(Effect::UploadAgain(order, error));
             }
+            Reply::Error(_) if let Some(rest) = self.outbox.payload(order).and_then(without_notify) => {
+                self.outbox.sealed(order, rest);
+                step.changes.push(Change::NotifyRefused { order });
+            }
             Reply::Error(error) => {
                 let entry = self.outbox.entries.get(&order);
                 let is_addition = matches!(self.outbox.payload(order), Some(Payload::Ready(it)) if matches!(**it, Command::AddMembers(_)));
@@ -175,4 +179,12 @@ impl Engine {
             }
         }
     }
+}
+
+/// The rest of a change of kept state that has a `notify`. The server decides who is notified, so a refused choice must
+/// not hold on this device.
+fn without_notify(payload: &Payload) -> Option<Command> {
+    let Payload::Ready(command) = payload else { return None };
+    let Command::Keep(mut keep) = (**command).clone() else { return None };
+    keep.change.notify.take().map(|_| Command::Keep(keep))
 }

@@ -98,7 +98,7 @@ impl Client {
         self.read_with(&self.0.searcher, |reads| reads.search(words, limit))
     }
 
-    /// Returns the number of unread messages in all conversations, also muted ones.
+    /// Returns the sum of `unread_visible` over all conversations, also muted ones.
     ///
     /// # Errors
     /// If the database cannot be read.
@@ -106,8 +106,8 @@ impl Client {
         self.read(|reads| reads.unread())
     }
 
-    /// Returns the number for the app's icon: the sum of `unread_visible` over the conversations that are neither muted
-    /// nor hidden.
+    /// Returns the number for the app's icon: the unread messages that would notify the user, in the conversations that
+    /// are neither muted nor hidden.
     ///
     /// # Errors
     /// If the database cannot be read.

@@ -114,6 +114,14 @@ fn a_preview_counts_the_unread_messages_that_are_not_stored() {
     let events = [100, 101].map(|seq| Event { mentions_all: true, ..message(seq, "@all") });
     store.commit(&[Change::Rows { rows, rev: Rev::new(1) }, taken(events.into(), None, WindowEnd::After)]).unwrap();
     assert_eq!(counts(&store), [101, 91, 5, 91]);
+    store
+        .commit(&[taken(
+            vec![Event { message_no: tertulia_shard_map::MessageNo::new(101), ..about(102, "delete", 50, json!({})) }],
+            None,
+            WindowEnd::After,
+        )])
+        .unwrap();
+    assert_eq!(counts(&store), [101, 90, 5, 90]);
 }
 
 #[test]

@@ -97,6 +97,11 @@ impl Player {
         if let Some(kept) = step.get("kept") {
             self.receive(&json!({ "type": "conversation:kept", "data": { "conversation_id": id, "kept": kept } }));
         }
+        for change in list(&step["blocks"]) {
+            self.server.blocked.retain(|user| *user != change["user_id"]);
+            self.server.blocked.extend((change["blocked"] == true).then(|| change["user_id"].clone()));
+            self.receive(&json!({ "type": "block:changed", "data": change }));
+        }
         if step["resync"] == true {
             self.receive(&json!({ "type": "resync", "data": { "reason": "overflow" } }));
         }
@@ -136,6 +141,7 @@ impl Player {
             }
             "rename" => Command::Rename(parsed(data(json!({ "name": first })))),
             "leave" => Command::Leave(parsed(data(json!({})))),
+            "choose" => Command::Keep(parsed(json!({ "conversation_id": id, "change": { "notify": first } }))),
             "read_thread" => {
                 let marks = json!([{ "thread_seq": first, "read_seq": second }]);
                 Command::Keep(parsed(json!({ "conversation_id": id, "change": {}, "threads_read": marks })))

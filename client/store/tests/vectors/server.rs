@@ -62,6 +62,7 @@ pub struct Server {
     /// The `temp_id` that each command first came with.
     temp_ids: BTreeMap<String, Value>,
     pub welcome: Value,
+    pub blocked: Vec<Value>,
     pub answers: BTreeMap<String, VecDeque<String>>,
     /// What the client has done in this step, keyed by the name of the vector's expectation.
     pub heard: BTreeMap<&'static str, Vec<String>>,
@@ -193,6 +194,7 @@ impl Server {
             "profile:sync" => return ("profile:changes", json!({ "changed": [] })),
             "profile:get" => return ("profile:list", json!({ "users": [] })),
             "conversation:previews" => return ("preview:page", json!({ "conversations": [], "has_more": false })),
+            "block:list" => return ("block:page", json!({ "user_ids": self.blocked, "has_more": false })),
             "ping" => return ("pong", json!({})),
             "dm:send" => json!({ "thread_seq": data["thread"].as_str().map(seq_of) }),
             "dm:edit" => json!({ "kind": "edit" }),

@@ -20,6 +20,8 @@ export class Blocks {
   #key;
   /** @type {Set<string>} */
   #blocked = new Set();
+  /** How many requests for the list are under way. */
+  #loads = 0;
   /** A hash of the list, which shows whether a stored count was made with it. 0 for the empty list. */
   digest = 0;
 
@@ -59,6 +61,12 @@ export class Blocks {
   apply(/** @type {BlockChange} */ change) {
     const { user_id: userId, blocked } = change;
     const all = [...this.#blocked];
+    if (this.#loads > 0 && blocked === this.#blocked.has(userId)) {
+      // It undoes a change that this client has missed, and which the latest previews may reflect.
+      this.#blocked = new Set(all);
+      this.digest += 1;
+      this.#changed();
+    }
     this.#replace(new Set(blocked ? [...all, userId] : all.filter((it) => it !== userId)), change);
   }
 
@@ -77,6 +85,7 @@ export class Blocks {
     const before = this.#blocked;
     /** @type {Set<string>} */
     const all = new Set();
+    this.#loads += 1;
     try {
       /** @type {string | undefined} */
       let after;
@@ -91,6 +100,8 @@ export class Blocks {
       this.#replace(all);
     } catch (error) {
       report("block:list", error);
+    } finally {
+      this.#loads -= 1;
     }
   }
 }

@@ -63,7 +63,7 @@ export class Conversations {
   }
 
   get unread() {
-    return this.all.reduce((sum, conversation) => sum + conversation.unread, 0);
+    return this.all.reduce((sum, conversation) => sum + conversation.unreadVisible, 0);
   }
 
   /** What is in the outbox tells of conversations too. */

@@ -190,6 +190,7 @@ export class Player {
       react: () => client.react(conversation(), event(first), "+", second),
       rename: () => client.groups.rename(conversation(), first),
       leave: () => client.groups.leave(conversation()),
+      choose: () => client.keep(conversation(), { notify: first }),
       read_thread: () => client.threads.markRead(conversation(), event(second)),
       read() {
         client.show(conversation());

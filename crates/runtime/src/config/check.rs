@@ -212,6 +212,7 @@ impl Config {
     fn check_push(&self, check: &Check<'_>) -> Result<(), ConfigError> {
         let push = &self.push;
         check.range("push.push_after_ms", push.push_after_ms, 0..=MILLISECONDS_MAX)?;
+        check.range("push.large_group_interval_ms", push.large_group_interval_ms, 500..=120_000)?;
         check.range("push.expires_ms", push.expires_ms, 60_000..=2_419_200_000)?;
         // A job may need a second request after the first has timed out.
         check.range("push.request_timeout_ms", push.request_timeout_ms, 100..=self.queue.job_timeout_ms / 2)?;

@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq};
 
 use super::UnreadableRange;
-use super::{ErrorReply, UnixMs, validate::in_range};
+use super::{ErrorReply, Notify, UnixMs, validate::in_range};
 use crate::{
     Custom,
     checks::{bad, check_custom, check_lines},
     fields::fields,
+    level::LEVEL,
     limits::{DRAFT_BYTES, THREADS_MAX},
 };
 
@@ -22,6 +23,9 @@ fields! {
         /// Messages that the user cannot decrypt, and the user's own that others cannot. Absent if there are none.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         unreadable: Vec<UnreadableRange>,
+        /// The group's setting `notify`. Absent if it is `unset`.
+        #[serde(skip_serializing_if = "Notify::is_unset")]
+        default_notify: Notify,
     }
     /// A change to the user's own state of a conversation. Omitted fields keep their values.
     change KeptChange at "change.";
@@ -39,6 +43,8 @@ fields! {
     custom: Custom = Custom::default(), checked by check_custom;
     /// Clears the history up to this event, and marks it as read, with a receipt. It only grows.
     cleared_seq: Seq = Seq::ZERO, checked by check_seq;
+    /// Which messages notify the user, and count for the badge. `unset` follows the group's default.
+    notify: Notify = Notify::Unset, since LEVEL, omitted if "Notify::is_unset";
 }
 
 fn check_seq(field: &str, seq: &Seq) -> Result<(), ErrorReply> {
@@ -120,6 +126,12 @@ impl Kept {
         change.apply(self);
         self.cleared_seq = self.cleared_seq.max(cleared_seq);
         ThreadMark::merge(&mut self.threads_read, threads_read);
+    }
+
+    /// Which messages notify the user: their own choice, or else the default. A room's followers have no default but `All`.
+    pub const fn notify_in_effect(&self, is_large_group: bool, follows: bool) -> Notify {
+        let built_in = if is_large_group { Notify::Mentions } else { Notify::All };
+        self.notify.or(if follows { Notify::All } else { self.default_notify.or(built_in) })
     }
 
     pub fn is_hidden_at(&self, last_seq: Seq) -> bool {

@@ -31,7 +31,8 @@ pub struct ConversationPreview {
     /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub closed: bool,
-    /// The row's `unread`, without messages that were deleted, have disappeared or have expired.
+    /// The row's `unread`, without messages that were deleted, have disappeared or have expired. In a group, also without
+    /// those of users whom the user blocks.
     pub unread_visible: u64,
     /// How many of `unread_visible` mention the user, or all members.
     pub unread_mentions: u64,
@@ -116,7 +117,7 @@ pub struct BadgeQuery {}
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Badge {
-    /// The sum of `unread_visible` over the user's conversations that are neither muted nor hidden.
+    /// The unread messages that would notify the user, in the conversations that are neither muted nor hidden.
     pub count: u64,
 }
 

@@ -33,8 +33,7 @@ pub struct SyncPage {
     /// from 0. Stored events may be gone or replaced.
     #[serde(default)]
     pub reset: bool,
-    /// Unread messages in all conversations. Except on the last page, large groups count as of the last event that
-    /// concerned the user.
+    /// The sum of `unread_visible` over all conversations. It is an estimate except on the last page.
     pub unread_total: u64,
     /// With `previews`, on the last page: the number for the app's icon, as from `badge:get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

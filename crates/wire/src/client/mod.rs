@@ -79,6 +79,7 @@ pub use crate::{
     },
     errors::*,
     event::{PollState, Replies},
+    notify::Notify,
     reactions::AllowedReactions,
     role::RoleName,
     settings::*,

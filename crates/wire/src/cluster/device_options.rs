@@ -43,6 +43,8 @@ pub struct DeviceOptions {
     pub events: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdraw: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub draws: Option<bool>,
 }
 
 /// The language, script and region of a BCP 47 tag or of a POSIX or Java locale, in lower case. `None` if it is neither.

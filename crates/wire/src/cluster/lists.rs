@@ -6,19 +6,17 @@ use tertulia_shard_map::{ConversationId, EventId, Seq, Slot, UserId};
 use super::{ConversationRecord, InboxRow, ProfileRecord, Reader};
 use crate::{
     EventRecord, Open,
-    client::{BanPage, ReactionPage},
+    client::{BanPage, Notify, ReactionPage},
 };
 
 /// The most conversations or users in one call, and the most conversations that are read to compute a badge.
 pub const LIST_ITEMS_MAX: usize = 1000;
+/// Counts leave out the messages of at most this many blocked users: those with the lowest ids.
+pub const UNCOUNTED_USERS_MAX: usize = 500;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ListReply {
-    /// The unread spans of the newest conversations, and the total unread count of the rest.
-    Unread {
-        spans: Vec<UnreadSpan>,
-        further: u64,
-    },
+    Unread(UnreadSpans),
     Previews(Vec<PreviewRecord>),
     Reactions(ReactionPage),
     Online(Vec<UserId>),
@@ -43,6 +41,18 @@ pub struct ConversationLabel {
     pub belongs_to: Option<UserId>,
 }
 
+/// What a user may have left unread.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnreadSpans {
+    /// At most [`LIST_ITEMS_MAX`].
+    pub spans: Vec<UnreadSpan>,
+    /// What the other conversations add to the badge, according to their inbox rows.
+    pub further: u64,
+    /// The users whose messages in groups do not count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub blocked: Vec<UserId>,
+}
+
 /// The part of a conversation's log that an inbox row counts as unread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnreadSpan {
@@ -52,6 +62,9 @@ pub struct UnreadSpan {
     pub last_seq: Option<Seq>,
     /// The unread count according to the inbox row.
     pub unread: u64,
+    /// Which of the messages count for the badge. `Unset` stands for all.
+    #[serde(default, skip_serializing_if = "Notify::is_unset")]
+    pub badge: Notify,
 }
 
 impl UnreadSpan {
@@ -61,7 +74,14 @@ impl UnreadSpan {
             read_seq: row.read_seq,
             last_seq: Some(row.last_seq),
             unread: row.unread(),
+            badge: Notify::Unset,
         }
+    }
+
+    /// The unread messages, and what they add to the badge. Without a count from the conversation's owner, the row's is taken.
+    pub fn count(&self, counted: Option<&PreviewRecord>) -> (u64, u64) {
+        let (unread, mentions) = counted.map_or((self.unread, 0), |it| (it.unread_visible, it.unread_mentions));
+        (unread, self.badge.badge(unread, mentions))
     }
 }
 
@@ -111,10 +131,6 @@ pub struct PreviewFields {
     pub encryption: Option<crate::settings::EncryptionPolicy>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub encryption_on: bool,
-    /// The first few senders of the unread mentions, with the number of each. Only the reader's mailbox knows whom the
-    /// reader blocks.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub mentioned_by: Vec<(UserId, u64)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

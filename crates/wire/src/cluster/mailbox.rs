@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Se
 use super::GroupSize;
 use crate::{
     Open, SignIn,
-    client::{Kept, KeptChange, ProfileFields, ProfileFieldsChange, ThreadMark, UnreadableRange, WhoAddsMe},
+    client::{Kept, KeptChange, Notify, ProfileFields, ProfileFieldsChange, ThreadMark, UnreadableRange, WhoAddsMe},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,6 +123,10 @@ impl InboxRow {
         self.fields.get().map_or(self.joined_seq, |it| it.first_seq(self.joined_seq))
     }
 
+    pub fn notify(&self) -> Notify {
+        self.fields.get().unwrap_or(&RowFields::default()).notify(self.size)
+    }
+
     /// The unread count, derived from log positions. It is 0 for a former member.
     pub const fn unread(&self) -> u64 {
         match self.left_seq {
@@ -169,6 +173,12 @@ impl RowFields {
     /// The first event from `joined_seq` on that the user has not cleared.
     pub fn first_seq(&self, joined_seq: Seq) -> Seq {
         self.kept.as_ref().map_or(joined_seq, |kept| joined_seq.max(kept.cleared_seq.next()))
+    }
+
+    /// Which messages notify the user.
+    pub fn notify(&self, size: GroupSize) -> Notify {
+        let (is_large, follows) = (size == GroupSize::Large, self.following.is_some());
+        self.kept.as_ref().unwrap_or(&Kept::default()).notify_in_effect(is_large, follows)
     }
 
     pub fn muted_until_ms(&self) -> Option<i64> {

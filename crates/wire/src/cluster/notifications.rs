@@ -165,6 +165,7 @@ pub enum Unneeded {
     Seen,
     /// The user has no device, or is disabled.
     NoDevice,
+    /// The conversation is muted, or the user has not chosen such messages.
     Muted,
     QuietHours,
     /// The user has blocked the sender.
@@ -178,6 +179,8 @@ pub struct UnreadCheck {
     pub conversation: ConversationId,
     pub seq: Seq,
     pub sender: UserId,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mentioned: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

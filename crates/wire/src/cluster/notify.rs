@@ -1,10 +1,10 @@
 //! Calls for a notification's texts and badge, for withdrawals and tests, and about past attempts.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, DeviceId, Seq};
+use tertulia_shard_map::{ConversationId, DeviceId, Seq, Slot, UserId};
 
 use super::{DeviceRecord, NotificationDevice};
-use crate::Open;
+use crate::{Open, Target};
 
 /// How many attempts are kept for a user. A test of all devices fits.
 pub const PUSH_ATTEMPTS_KEPT: usize = 30;
@@ -23,6 +23,29 @@ pub enum NotifyReply {
     Attempts(Vec<PushAttempt>),
     Explained(PushExplanation),
     FirstPending(Option<Seq>),
+    Taken(Vec<Slot>),
+}
+
+/// What mailboxes need to know for notifications, and get by no delivery (ADR 77).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum News {
+    /// A large group's message, for those of its listeners who have not received it.
+    Message {
+        conversation: ConversationId,
+        message: Target,
+        created_at_ms: i64,
+        users: Vec<UserId>,
+    },
+    Gone(Vec<GoneMessages>),
+}
+
+/// Messages that have expired, or were deleted in a large group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GoneMessages {
+    pub conversation: ConversationId,
+    pub newest: Seq,
+    /// The first few that were deleted.
+    pub deleted: Vec<Target>,
 }
 
 /// The details of a conversation that notification templates can use.

@@ -7,6 +7,7 @@ use tertulia_shard_map::{MessageNo, Seq, UserId};
 use crate::{
     MessageBody, Open, Role,
     encoding::{BodyError, decode, encode},
+    notify::Notify,
     settings::ConversationSettings,
 };
 
@@ -54,6 +55,12 @@ pub struct GroupBody {
     /// With this `Left` the conversation is deleted, and all memberships end.
     #[serde(rename = "d", default, skip_serializing_if = "std::ops::Not::not")]
     pub deleted: bool,
+    /// The group's setting `notify`, for members' inbox rows: in an update that changes it, and for joining members unless it is unset.
+    #[serde(rename = "o", default, skip_serializing_if = "Option::is_none")]
+    pub notify: Option<Notify>,
+    /// From this index on, the joining members exceed [`GROUP_LISTENERS_MAX`](crate::limits::GROUP_LISTENERS_MAX).
+    #[serde(rename = "x", default, skip_serializing_if = "Option::is_none")]
+    pub over_limit_from: Option<usize>,
 }
 
 /// Records that the user `into` takes the place of `from` in a conversation. The positions apply to `into` from now on.

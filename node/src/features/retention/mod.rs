@@ -20,7 +20,7 @@ use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 use self::sweeper::{FileWrite, Sweeper};
 use crate::{
     cluster::{peers::Peers, slots::SlotTable},
-    jobs::webhooks,
+    jobs::{bulletins::BulletinsHandle, webhooks},
     log::expiring::Expiring,
     store::{Consumer, LaneConnection, LaneId, PerStore, RetentionRules, Stores},
 };
@@ -37,6 +37,7 @@ pub struct RetentionParts {
     pub table: SlotTable,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub expiring: Expiring,
+    pub bulletins: BulletinsHandle,
     pub peers: Peers,
 }
 

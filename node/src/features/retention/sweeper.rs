@@ -89,6 +89,9 @@ impl Sweeper {
         match outcome {
             Ok(step) => {
                 count(&step);
+                step.newest_gone
+                    .iter()
+                    .for_each(|&(conversation, seq)| self.parts.bulletins.expired(conversation, seq));
                 self.end_expired_grants(owned.0, &step.rooms).await;
                 // With cluster-wide rules, the log must be polled for new events.
                 let looks_again = self.rules.are_on().then_some(now_ms + self.rules.interval_ms);

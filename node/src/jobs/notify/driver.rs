@@ -4,9 +4,15 @@ use std::{collections::HashMap, time::Duration};
 
 use futures_util::TryFutureExt;
 use tertulia_queue::JobStatus;
-use tertulia_runtime::clock;
-use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
-use tertulia_wire::WithdrawalJob;
+use tertulia_runtime::{clock, rpc::Responder};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, SlotCount, StoreId, UserId};
+use tertulia_wire::{
+    WithdrawalJob,
+    cluster::{
+        News,
+        call::{Request as _, notify::Bulletin},
+    },
+};
 use tokio::{
     sync::{mpsc, oneshot},
     task::JoinSet,
@@ -16,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     load::{FlushRequest, Loaded, flush, load},
-    pending::{Due, Fact, Handled, Item, NotificationNeed, PendingNotifications, PendingSettings},
+    pending::{Due, Fact, Handled, Item, NotificationNeed, PendingNotifications, PendingSettings, Urgency},
     shown::ShownNotifications,
     writer::Write,
 };
@@ -28,7 +34,7 @@ use crate::{
         enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     },
     metrics as names,
-    store::{StoredShown, Stores, WrittenNotice},
+    store::{Stores, WrittenNotice},
 };
 
 /// The most batches of facts that are received in one iteration.
@@ -74,6 +80,7 @@ pub(super) enum NotifyInput {
     Attempted(Item),
     /// These facts did not fit in their channel.
     Missed(Vec<Fact>),
+    Bulletin(Bulletin, SlotCount, Responder),
     Wants {
         item: Item,
         reply: oneshot::Sender<Option<NotificationNeed>>,
@@ -90,8 +97,8 @@ pub(super) struct DriverParts {
     pub settings: PendingSettings,
     pub facts: mpsc::Receiver<Vec<Fact>>,
     pub control_rx: mpsc::UnboundedReceiver<NotifyInput>,
-    pub enqueuer: Enqueuer<Offer>,
-    pub outcomes: mpsc::Receiver<OfferOutcome<Offer>>,
+    pub personal: (Enqueuer<Offer>, mpsc::Receiver<OfferOutcome<Offer>>),
+    pub background: (Enqueuer<Offer>, mpsc::Receiver<OfferOutcome<Offer>>),
     pub stores: Stores,
     pub peers: Peers,
     pub writers: BatchWriterHandle<Write>,
@@ -102,7 +109,9 @@ struct Driver {
     tracker: PendingNotifications,
     shown: ShownNotifications,
     settings: PendingSettings,
-    enqueuer: Enqueuer<Offer>,
+    personal: Enqueuer<Offer>,
+    /// For crowds' notifications and for withdrawals.
+    background: Enqueuer<Offer>,
     stores: Stores,
     peers: Peers,
     writers: BatchWriterHandle<Write>,
@@ -114,13 +123,15 @@ struct Driver {
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let DriverParts { settings, mut facts, mut control_rx, enqueuer, mut outcomes, stores, peers, writers, flushes } =
+    let DriverParts { settings, mut facts, mut control_rx, personal, background, stores, peers, writers, flushes } =
         parts;
+    let ((personal, mut outcomes), (background, mut background_outcomes)) = (personal, background);
     let mut driver = Driver {
         tracker: PendingNotifications::new(settings),
         shown: ShownNotifications::new(settings.items_max),
         settings,
-        enqueuer,
+        personal,
+        background,
         stores,
         peers,
         writers,
@@ -130,6 +141,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
     };
     let mut batches = Vec::new();
     loop {
+        let waits = [&driver.personal, &driver.background].map(|it| it.wait(clock::unix_ms()));
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
@@ -140,10 +152,17 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
                 }
                 driver.on_input(input);
             }
-            Some(outcome) = outcomes.recv() => driver.outcome(outcome),
+            Some(outcome) = outcomes.recv() => {
+                let ended = driver.personal.ended(outcome, clock::unix_ms());
+                driver.offered(ended);
+            }
+            Some(outcome) = background_outcomes.recv() => {
+                let ended = driver.background.ended(outcome, clock::unix_ms());
+                driver.offered(ended);
+            }
             Some(loaded) = driver.loads.join_next() => driver.loaded(loaded?),
             _ = facts.recv_many(&mut batches, BATCHES_AT_ONCE) => driver.learn(batches.drain(..)),
-            () = sleep(driver.enqueuer.wait(clock::unix_ms()).map_or(TICK, |wait| wait.min(TICK))) => {}
+            () = sleep(waits.into_iter().flatten().fold(TICK, Duration::min)) => {}
         }
         driver.proceed();
     }
@@ -155,7 +174,34 @@ impl Driver {
         for fact in batches.flatten() {
             self.tracker.fact(fact, now_ms);
             self.shown.fact(fact, now_ms);
+            if self.tracker.is_loaded(fact.item().slot) == Some(false) {
+                self.shown.early(fact);
+            }
         }
+    }
+
+    /// Returns the slots that have taken the bulletin. Its sender repeats it for the others.
+    fn bulletin(&mut self, Bulletin { mut slots, news }: Bulletin, count: SlotCount, now_ms: i64) -> Vec<Slot> {
+        slots.retain(|slot| self.tracker.is_loaded(*slot) == Some(true));
+        slots.sort_unstable();
+        match news {
+            _ if slots.is_empty() => {}
+            News::Gone(gone) => self.shown.gone(gone),
+            News::Message { .. } if !self.tracker.has_room() => slots.clear(),
+            News::Message { conversation, message, created_at_ms, users } => {
+                let items = users.into_iter().map(|user| Item {
+                    slot: count.of_user(user),
+                    user,
+                    conversation,
+                    seq: message.seq,
+                });
+                for item in items.filter(|item| slots.binary_search(&item.slot).is_ok()) {
+                    let (event, urgency) = (message.id, Urgency::Paced);
+                    self.tracker.fact(Fact::Message { item, event, created_at_ms, trace: None, urgency }, now_ms);
+                }
+            }
+        }
+        slots
     }
 
     fn on_input(&mut self, input: NotifyInput) {
@@ -179,6 +225,9 @@ impl Driver {
                 self.tracker.missed(&facts);
                 facts.into_iter().for_each(|fact| self.shown.fact(fact, now_ms));
             }
+            NotifyInput::Bulletin(bulletin, slots, reply) => {
+                reply.send(Bulletin::answer(self.bulletin(bulletin, slots, now_ms)));
+            }
             NotifyInput::Wants { item, reply } => {
                 // The caller may have stopped waiting.
                 let _ = reply.send(self.tracker.wants(&item));
@@ -189,8 +238,8 @@ impl Driver {
         }
     }
 
-    fn outcome(&mut self, outcome: OfferOutcome<Offer>) {
-        match self.enqueuer.ended(outcome, clock::unix_ms()) {
+    fn offered(&mut self, ended: Ended<Offer>) {
+        match ended {
             Ended::Queued(statuses) => {
                 for status in statuses {
                     if let (Offer::Notification(due), JobStatus::Final) = status {
@@ -213,10 +262,8 @@ impl Driver {
         let now_ms = clock::unix_ms();
         match loaded {
             Some(Loaded { users, unnotified, shown, is_whole }) => {
-                if self.tracker.is_open(slot, epoch) {
-                    for StoredShown { user, conversation, read, newest } in shown {
-                        self.shown.add(Item { slot, user, conversation, seq: newest }, read);
-                    }
+                if self.tracker.is_open(slot, epoch) && self.tracker.is_loaded(slot) == Some(false) {
+                    self.shown.loaded(slot, shown, now_ms);
                 }
                 self.loading.remove(&slot);
                 if !is_whole {
@@ -234,8 +281,10 @@ impl Driver {
     /// Offers due jobs to the queue, and starts pending loads.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
-        self.enqueuer.offer(now_ms, || {
-            let due = self.tracker.due(now_ms, AT_ONCE);
+        self.personal
+            .offer(now_ms, || self.tracker.due(false, now_ms, AT_ONCE).into_iter().map(Offer::Notification).collect());
+        self.background.offer(now_ms, || {
+            let due = self.tracker.due(true, now_ms, AT_ONCE);
             let withdrawals = self.shown.due(now_ms, AT_ONCE - due.len()).into_iter().map(Offer::Withdrawal);
             due.into_iter().map(Offer::Notification).chain(withdrawals).collect()
         });

@@ -13,7 +13,7 @@ use tokio::{
 
 use super::{
     driver::LOADS_AT_ONCE,
-    pending::{Due, Item},
+    pending::{Due, Item, Urgency},
 };
 use crate::{
     cluster::peers::Peers,
@@ -75,7 +75,7 @@ pub(super) async fn load(
         let found: Vec<Vec<(Due, i64)>> = stream::iter(asked).buffer_unordered(ASKED_AT_ONCE).try_collect().await?;
         unnotified.extend(found.into_iter().flatten().filter(|(_, created_at_ms)| *created_at_ms > since_ms));
     }
-    let shown = if users.is_empty() { Vec::new() } else { store.shown(slot, since_ms, enough).await? };
+    let shown = if users.is_empty() { Vec::new() } else { store.shown(slot, enough).await? };
     Ok(Loaded { users, unnotified, shown, is_whole })
 }
 
@@ -104,7 +104,7 @@ async fn ask_once(peers: &Peers, slot: Slot, unnotified: Unnotified) -> anyhow::
     }
     // The event may be imported, or not a message. That is checked when a worker handles the job.
     if let Some(UnnotifiedEvent { seq, id, created_at_ms }) = only {
-        let due = Due { item: Item { slot, user, conversation, seq }, event: id, trace: None };
+        let due = Due { item: Item { slot, user, conversation, seq }, event: id, trace: None, urgency: Urgency::Crowd };
         return Ok(vec![(due, created_at_ms)]);
     }
     let events = peers.latest_events(conversation, Reader::Mailbox(user), MESSAGES_MAX).await;
@@ -116,7 +116,7 @@ async fn ask_once(peers: &Peers, slot: Slot, unnotified: Unnotified) -> anyhow::
     Ok(notifiable
         .map(|event| {
             let item = Item { slot, user, conversation, seq: event.seq };
-            (Due { item, event: event.id, trace: None }, event.created_at_ms)
+            (Due { item, event: event.id, trace: None, urgency: Urgency::Personal }, event.created_at_ms)
         })
         .collect())
 }

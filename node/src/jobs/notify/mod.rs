@@ -22,10 +22,13 @@ use tertulia_runtime::{
     rpc::Responder,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, SlotCount, StoreId, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob,
-    cluster::{DeviceWork, PushAttempt, PushSubject, SetNotifications},
+    cluster::{
+        DeviceWork, News, PushAttempt, PushSubject, SetNotifications,
+        call::{Request as _, notify::Bulletin},
+    },
     encode_job,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -37,7 +40,7 @@ use self::{
 };
 pub use self::{
     load::{FlushRequest, flush_channel},
-    pending::{Fact, Item, NotificationNeed, PendingSettings},
+    pending::{Fact, Item, NotificationNeed, PendingSettings, Urgency},
 };
 use crate::{
     cluster::{peers::Peers, slots::Serving},
@@ -56,10 +59,14 @@ const OFFERED: Offered<Offer> = Offered {
     name: "notifications",
     queue: QueueName::Push,
     interval_ms: 200,
+    untaken_max: None,
     job,
     offered_total: names::NOTIFICATIONS_OFFERED_TOTAL,
     failures_total: names::NOTIFICATION_OFFER_FAILURES_TOTAL,
 };
+
+/// A personal notification waits behind at most these and one offer of them.
+const BACKGROUND: Offered<Offer> = Offered { name: "background notifications", untaken_max: Some(100), ..OFFERED };
 
 fn job(offer: &Offer) -> Job {
     let due = match offer {
@@ -70,7 +77,7 @@ fn job(offer: &Offer) -> Job {
             return Job { id, payload: encode_job(&DeviceJob::Withdraw(*job)) };
         }
     };
-    let Due { item: Item { user, conversation, seq, .. }, event, trace } = *due;
+    let Due { item: Item { user, conversation, seq, .. }, event, trace, .. } = *due;
     tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "enqueueing notification");
     let job = PushJob { user, conversation, seq, event, trace };
     Job { id: job.id(), payload: encode_job(&job) }
@@ -109,13 +116,12 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
     let listener = tracker.map(|_| control.clone());
     let writers = batch_writer::start(&stores, move || NoticeWriter::new(listener.clone()));
     let senders = tracker.map(|settings| {
-        let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
         let parts = driver::DriverParts {
             settings,
             facts: received,
             control_rx,
-            enqueuer,
-            outcomes,
+            personal: Enqueuer::start(OFFERED, redis.clone(), supervisor),
+            background: Enqueuer::start(BACKGROUND, redis, supervisor),
             stores,
             peers,
             writers: writers.clone(),
@@ -165,6 +171,14 @@ impl NotifyHandle {
         if let Err(error) = senders.facts.try_send(facts) {
             self.send_control(NotifyInput::Missed(error.into_inner()));
         }
+    }
+
+    /// Takes another node's bulletin, and replies with the slots that have it.
+    pub fn bulletin(&self, slots: Vec<Slot>, news: News, count: SlotCount, reply: Responder) {
+        if !self.is_on() {
+            return reply.send(Bulletin::answer(slots));
+        }
+        self.send_control(NotifyInput::Bulletin(Bulletin { slots, news }, count, reply));
     }
 
     /// Whether the notification is still needed; `None` if that is not known yet. It is never needed if notifications

@@ -14,6 +14,9 @@ use tertulia_wire::Trace;
 /// How long a worker takes from recording an attempt to finishing its job in the queue.
 const FINAL_WITHIN_MS: i64 = 500;
 
+/// How much later clients acknowledge a message in a large group.
+const LARGE_GROUP_MARKS_MS: i64 = 5_000;
+
 /// Times in milliseconds.
 #[derive(Debug, Clone, Copy)]
 pub struct PendingSettings {
@@ -38,29 +41,50 @@ pub struct Item {
     pub seq: Seq,
 }
 
+impl Item {
+    const FIRST: Self = Self {
+        slot: Slot::new(0),
+        user: UserId::from_u128(0),
+        conversation: ConversationId::from_u128(0),
+        seq: Seq::ZERO,
+    };
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Urgency {
+    Personal,
+    /// A large group's message for everybody. It waits for the personal ones.
+    Crowd,
+    /// The same, and the group's next such message replaces it.
+    Paced,
+}
+
 /// A change in a mailbox that affects notifications.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fact {
     /// A message by somebody else.
-    Message { item: Item, event: EventId, created_at_ms: i64, trace: Option<Trace> },
+    Message { item: Item, event: EventId, created_at_ms: i64, trace: Option<Trace>, urgency: Urgency },
     /// The user has received or read all messages up to this one.
     Seen(Item),
     /// The user has read all messages up to this one, or has lost access to them.
     Read(Item),
     /// The item's message was deleted.
     Deleted { item: Item, event: EventId },
-    /// The user has muted or hidden the conversation.
+    /// The conversation may count less for the badge, for example because the user has muted it.
     Uncounted(Item),
+    /// The user has blocked the other user of the item's conversation, so any group may count less.
+    Blocked(Item),
 }
 
 impl Fact {
-    pub const fn slot(&self) -> Slot {
+    pub const fn item(&self) -> Item {
         let (Self::Message { item, .. }
         | Self::Seen(item)
         | Self::Read(item)
         | Self::Deleted { item, .. }
-        | Self::Uncounted(item)) = self;
-        item.slot
+        | Self::Uncounted(item)
+        | Self::Blocked(item)) = self;
+        *item
     }
 }
 
@@ -70,6 +94,7 @@ pub struct Due {
     pub item: Item,
     pub event: EventId,
     pub trace: Option<Trace>,
+    pub urgency: Urgency,
 }
 
 /// Whether a notification is still needed.
@@ -133,13 +158,23 @@ struct Unnotified {
 struct Waiting {
     event: EventId,
     trace: Option<Trace>,
+    urgency: Urgency,
     due_ms: i64,
 }
+
+impl Waiting {
+    fn timer(&self, item: Item) -> Timer {
+        (self.urgency != Urgency::Personal, self.due_ms, item)
+    }
+}
+
+/// Whether the item is for a crowd, and when it is due.
+type Timer = (bool, i64, Item);
 
 pub struct PendingNotifications {
     settings: PendingSettings,
     slots: HashMap<Slot, SlotState>,
-    timers: BTreeSet<(i64, Item)>,
+    timers: BTreeSet<Timer>,
     unsaved: HashMap<(Slot, UserId, ConversationId), Seq>,
     /// The slots that need a load from the store.
     to_load: BTreeSet<Slot>,
@@ -182,7 +217,7 @@ impl PendingNotifications {
         let Some(state) = self.slots.remove(&slot) else { return };
         for ((user, conversation), unnotified) in state.conversations {
             for (seq, waiting) in unnotified.items {
-                self.timers.remove(&(waiting.due_ms, Item { slot, user, conversation, seq }));
+                self.timers.remove(&waiting.timer(Item { slot, user, conversation, seq }));
             }
         }
         self.unsaved.retain(|(of, ..), _| *of != slot);
@@ -191,6 +226,16 @@ impl PendingNotifications {
 
     pub fn is_open(&self, slot: Slot, epoch: Epoch) -> bool {
         self.slots.get(&slot).is_some_and(|state| state.epoch == epoch)
+    }
+
+    /// Whether the slot's first load has finished. `None` if it is not open.
+    pub fn is_loaded(&self, slot: Slot) -> Option<bool> {
+        self.slots.get(&slot).map(|state| state.is_loaded)
+    }
+
+    /// Whether it is less than half full.
+    pub fn has_room(&self) -> bool {
+        self.len() < self.settings.items_max / 2
     }
 
     /// Marks the slot as loading. The caller must then call [`loaded`](Self::loaded) or
@@ -230,14 +275,13 @@ impl PendingNotifications {
         }
         let is_seen = |item: &Item| seen.get(&(item.user, item.conversation)).is_some_and(|seq| *seq >= item.seq);
         for (due, created_at_ms) in unnotified.into_iter().filter(|(due, _)| !is_seen(&due.item)) {
-            let Due { item, event, trace } = due;
-            self.fact(Fact::Message { item, event, created_at_ms, trace }, now_ms);
+            self.message(due, created_at_ms, now_ms);
         }
     }
 
     /// The slots to load now. Reloads wait until the tracker is less than half full.
     pub fn to_load(&self) -> Vec<(Slot, Epoch, StoreId)> {
-        let has_room = self.len() < self.settings.items_max / 2;
+        let has_room = self.has_room();
         let states = self.to_load.iter().filter_map(|slot| Some((*slot, self.slots.get(slot)?)));
         states.filter(|(_, it)| !it.is_loaded || has_room).map(|(slot, it)| (slot, it.epoch, it.store)).collect()
     }
@@ -262,11 +306,11 @@ impl PendingNotifications {
 
     pub fn fact(&mut self, fact: Fact, now_ms: i64) {
         match fact {
-            Fact::Message { item, event, created_at_ms, trace } => {
-                self.message(Due { item, event, trace }, created_at_ms, now_ms);
+            Fact::Message { item, event, created_at_ms, trace, urgency } => {
+                self.message(Due { item, event, trace, urgency }, created_at_ms, now_ms);
             }
             Fact::Seen(item) => self.seen(&item),
-            Fact::Read(_) | Fact::Deleted { .. } | Fact::Uncounted(_) => {}
+            Fact::Read(_) | Fact::Deleted { .. } | Fact::Uncounted(_) | Fact::Blocked(_) => {}
         }
     }
 
@@ -289,7 +333,7 @@ impl PendingNotifications {
     }
 
     fn message(&mut self, due: Due, created_at_ms: i64, now_ms: i64) {
-        let Due { item, event, trace } = due;
+        let Due { item, event, trace, urgency } = due;
         let PendingSettings { push_after_ms, grace_ms, expires_ms, items_max, .. } = self.settings;
         let Some(state) = self.slots.get_mut(&item.slot) else { return };
         if (state.is_loaded && !state.users.contains(&item.user)) || created_at_ms + expires_ms < now_ms {
@@ -299,12 +343,18 @@ impl PendingNotifications {
             return state.fall_behind(item.slot, &mut self.to_load);
         }
         let is_known_to_be_away = !state.attached.contains(&item.user) && now_ms - state.opened_ms > grace_ms;
-        let due_ms = if is_known_to_be_away { now_ms } else { now_ms + push_after_ms };
-        let unnotified = state.conversations.entry((item.user, item.conversation)).or_default();
-        unnotified.items.entry(item.seq).or_insert_with(|| {
-            self.timers.insert((due_ms, item));
-            Waiting { event, trace, due_ms }
-        });
+        let wait_ms = push_after_ms + if urgency == Urgency::Personal { 0 } else { LARGE_GROUP_MARKS_MS };
+        let due_ms = if is_known_to_be_away { now_ms } else { now_ms + wait_ms };
+        let items = &mut state.conversations.entry((item.user, item.conversation)).or_default().items;
+        if urgency == Urgency::Paced {
+            for (seq, replaced) in items.extract_if(..item.seq, |_, it| it.urgency == Urgency::Paced) {
+                self.timers.remove(&replaced.timer(Item { seq, ..item }));
+            }
+        } else if let Some(paced) = items.extract_if(item.seq..=item.seq, |_, it| it.urgency == Urgency::Paced).next() {
+            self.timers.remove(&paced.1.timer(item));
+        }
+        let waiting = items.entry(item.seq).or_insert(Waiting { event, trace, urgency, due_ms });
+        self.timers.insert(waiting.timer(item));
     }
 
     fn seen(&mut self, up_to: &Item) {
@@ -317,25 +367,22 @@ impl PendingNotifications {
         let Some(unnotified) = state.conversations.get_mut(&key) else { return };
         let rest = unnotified.items.split_off(&up_to.seq.next());
         for (&seq, waiting) in &unnotified.items {
-            self.timers.remove(&(waiting.due_ms, Item { seq, ..*up_to }));
+            self.timers.remove(&waiting.timer(Item { seq, ..*up_to }));
         }
         unnotified.items = rest;
         self.remove_if_empty(up_to);
     }
 
-    /// Returns up to `limit` items to offer to the queue now, and schedules their next offer.
-    pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<Due> {
-        let mut due = Vec::new();
-        while due.len() < limit && self.timers.first().is_some_and(|(at, _)| *at <= now_ms) {
-            let Some((_, item)) = self.timers.pop_first() else { break };
-            let again_ms = now_ms + self.settings.offer_every_ms;
-            if let Some(waiting) = self.waiting(&item) {
-                waiting.due_ms = again_ms;
-                due.push(Due { item, event: waiting.event, trace: waiting.trace });
-                self.timers.insert((again_ms, item));
-            }
-        }
-        due
+    /// Returns up to `limit` items to offer to the queue now, either personal ones or those for crowds, and schedules their next
+    /// offer.
+    pub fn due(&mut self, for_crowds: bool, now_ms: i64, limit: usize) -> Vec<Due> {
+        let until = (for_crowds, i64::MIN, Item::FIRST)..(for_crowds, now_ms + 1, Item::FIRST);
+        let items = Vec::from_iter(self.timers.range(until).take(limit).map(|(.., item)| *item));
+        let take = |item: Item| {
+            self.offer_at(&item, now_ms + self.settings.offer_every_ms);
+            self.waiting(&item).map(|it| Due { item, event: it.event, trace: it.trace, urgency: it.urgency })
+        };
+        items.into_iter().filter_map(take).collect()
     }
 
     /// Reschedules the items of a failed offer for `at_ms`.
@@ -353,9 +400,10 @@ impl PendingNotifications {
 
     fn offer_at(&mut self, item: &Item, at_ms: i64) {
         let Some(waiting) = self.waiting(item) else { return };
-        let before = std::mem::replace(&mut waiting.due_ms, at_ms);
-        self.timers.remove(&(before, *item));
-        self.timers.insert((at_ms, *item));
+        let before = waiting.timer(*item);
+        waiting.due_ms = at_ms;
+        self.timers.remove(&before);
+        self.timers.insert((before.0, at_ms, *item));
     }
 
     /// Removes an item whose job the queue reports as finished.
@@ -428,7 +476,7 @@ impl PendingNotifications {
         let Some(state) = self.slots.get_mut(&item.slot) else { return false };
         let unnotified = state.conversations.get_mut(&(item.user, item.conversation));
         let Some(waiting) = unnotified.and_then(|unnotified| unnotified.items.remove(&item.seq)) else { return false };
-        self.timers.remove(&(waiting.due_ms, *item));
+        self.timers.remove(&waiting.timer(*item));
         true
     }
 

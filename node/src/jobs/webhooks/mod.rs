@@ -79,6 +79,7 @@ pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> W
             name: "webhooks",
             queue: log_reader.queue,
             interval_ms: 0,
+            untaken_max: None,
             job: log_reader::job,
             offered_total: names::WEBHOOKS_OFFERED_TOTAL,
             failures_total: names::WEBHOOK_OFFER_FAILURES_TOTAL,

@@ -44,6 +44,8 @@ impl Command {
             Request::Mark(_)
             | Request::Block(_)
             | Request::Follow(_)
+            | Request::Choose(_)
+            | Request::SkipUnread(_)
             | Request::Typing(_)
             | Request::Live(_)
             | Request::Import(_) => None,

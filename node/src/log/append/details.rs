@@ -30,6 +30,7 @@ pub enum Lookup {
     Seniority(ConversationKey),
     Everybody(ConversationKey),
     MembersEver(ConversationKey),
+    Listeners(ConversationKey),
 }
 
 impl Lookup {
@@ -40,6 +41,7 @@ impl Lookup {
             | Self::LastMessages(key)
             | Self::Seniority(key)
             | Self::Everybody(key)
+            | Self::Listeners(key)
             | Self::MembersEver(key) => key.id,
             Self::Member(key) | Self::Ban(key) | Self::Departure(key) | Self::Answer(key, _) => key.conversation,
             Self::Target(key) | Self::Body(key) => key.conversation,
@@ -52,7 +54,12 @@ impl Lookup {
     pub const fn is_list(&self) -> bool {
         matches!(
             self,
-            Self::Sequel(_) | Self::LastMessages(_) | Self::Seniority(_) | Self::Everybody(_) | Self::MembersEver(_)
+            Self::Sequel(_)
+                | Self::LastMessages(_)
+                | Self::Seniority(_)
+                | Self::Everybody(_)
+                | Self::MembersEver(_)
+                | Self::Listeners(_)
         )
     }
 }

@@ -26,6 +26,7 @@ enum Fact {
     LastMessages(HashMap<UserId, i64>),
     Seniority(Vec<MemberSeniority>),
     Users(Vec<UserId>),
+    Listeners(HashMap<UserId, bool>),
 }
 
 pub(super) struct Found(Vec<(Lookup, Option<Fact>)>);
@@ -72,6 +73,7 @@ impl Found {
                 Lookup::Seniority(key) => Fact::Seniority(store.load_seniority(key.slot, key.id).await?),
                 Lookup::Everybody(key) => Fact::Users(store.load_everybody(key.slot, key.id).await?),
                 Lookup::MembersEver(key) => Fact::Users(store.load_members_ever(key.slot, key.id).await?),
+                Lookup::Listeners(key) => Fact::Listeners(store.load_may_listen(key.slot, key.id).await?),
                 _ => continue,
             };
             found.push((lookup, Some(list)));
@@ -92,6 +94,7 @@ impl Found {
                 (Lookup::Member(key), Some(Fact::Member(member))) => log.learn(key, Some(member)),
                 (Lookup::Member(key), _) => log.learn(key, None),
                 (Lookup::LastMessages(key), Some(Fact::LastMessages(times))) => log.learn_last_messages(key.id, times),
+                (Lookup::Listeners(key), Some(Fact::Listeners(all))) => log.learn_listeners(key.id, all),
                 (_, fact) => note(details, lookup, fact),
             }
         }

@@ -9,6 +9,7 @@ use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::cluster::{
     Append, Block, CallReply, FollowChange, Import, ImportEntry, LiveCall, Mark, Refusal, Typing,
+    call::notify::{Choose, SkipUnread},
 };
 use tokio::sync::mpsc;
 
@@ -34,6 +35,8 @@ pub enum Request {
     Mark(Mark),
     Block(Block),
     Follow(Box<FollowChange>),
+    Choose(Choose),
+    SkipUnread(SkipUnread),
     /// A typing indicator. It writes nothing, but goes through the lane because the lane has the member list.
     Typing(Typing),
     /// A signal or a part of a streamed message. Writes nothing.
@@ -50,6 +53,8 @@ impl Request {
             Self::Mark(_) => "mark",
             Self::Block(_) => "block",
             Self::Follow(_) => "follow",
+            Self::Choose(_) => "choose",
+            Self::SkipUnread(_) => "skip_unread",
             Self::Typing(_) => "typing",
             Self::Live(_) => "live",
             Self::Import(_) => "import",
@@ -63,6 +68,8 @@ impl Request {
             Self::Mark(mark) => mark.conversation,
             Self::Block(block) => block.conversation,
             Self::Follow(change) => change.room,
+            Self::Choose(choice) => choice.conversation,
+            Self::SkipUnread(skip) => skip.conversation,
             Self::Typing(typing) => typing.conversation,
             Self::Live(live) => live.conversation,
             Self::Import(import) => import.entries[0].conversation,
@@ -76,6 +83,8 @@ impl Request {
             Self::Mark(mark) => mark.user,
             Self::Block(block) => block.user,
             Self::Follow(change) => change.people.first().map_or(super::APP, |it| it.id),
+            Self::Choose(choice) => choice.user,
+            Self::SkipUnread(skip) => skip.user,
             Self::Typing(typing) => typing.user,
             Self::Live(live) => live.user,
             Self::Import(import) => import.entries[0].user,

@@ -25,7 +25,7 @@ use super::{
         answers::OpenAnswers,
         context::{CommandContext, Decision, Due, Moment, OwnedSlot},
         conversation::{Conversation, Existence, Kind, Member, Recent},
-        deletion, followers, live, standing,
+        deletion, followers, listeners, live, standing,
         streams::Streams,
     },
 };
@@ -230,6 +230,8 @@ impl Log {
             Request::Mark(mark) => standing::mark(&mut context, mark),
             Request::Block(block) => standing::block(&mut context, block),
             Request::Follow(change) => followers::decide(&mut context, change),
+            Request::Choose(choice) => listeners::choose(&mut context, choice.user, choice.notify),
+            Request::SkipUnread(skip) => listeners::skip_unread(&mut context, skip.user, skip.up_to),
             Request::Typing(typing) => Ok(standing::typing(&mut context, typing)),
             Request::Live(call) => live::decide(&context, &mut self.streams, &mut self.answers, call),
             Request::Import(_) => Err(Refusal::Internal),
@@ -300,7 +302,8 @@ impl Log {
         let standings = batch.standings.iter().map(|standing| standing.conversation);
         let conversations = batch.conversations.iter().map(|conversation| conversation.id);
         let members = batch.members.iter().map(|member| member.conversation);
-        for conversation in events.chain(standings).chain(conversations).chain(members) {
+        let pasts = batch.pasts.iter().map(|past| past.conversation);
+        for conversation in events.chain(standings).chain(conversations).chain(members).chain(pasts) {
             self.conversations.remove(&conversation);
         }
     }
@@ -322,7 +325,13 @@ fn provisional(request: &Request) -> Result<Option<Kind>, Refusal> {
             }
             Ok(Some(Kind::Direct(pair)))
         }
-        Request::Mark(_) | Request::Follow(_) | Request::Live(_) | Request::Typing(_) | Request::Import(_) => Ok(None),
+        Request::Mark(_)
+        | Request::Follow(_)
+        | Request::Choose(_)
+        | Request::SkipUnread(_)
+        | Request::Live(_)
+        | Request::Typing(_)
+        | Request::Import(_) => Ok(None),
     }
 }
 

@@ -25,6 +25,8 @@ pub(super) struct Changes {
     pub facts: Vec<Fact>,
     /// The rows in which the user's own state (pinned, draft and so on) has changed.
     pub kept: HashSet<RowKey>,
+    /// The rows in which an event has changed which messages notify the user.
+    pub defaults: Vec<(Slot, RowKey)>,
 }
 
 pub(super) struct ChangedBlock {
@@ -106,7 +108,8 @@ impl Changes {
 
     /// Drops the changes of slots that were not fully committed.
     pub fn drop_slots(&mut self, failed: &HashSet<Slot>) {
-        self.facts.retain(|fact| !failed.contains(&fact.slot()));
+        self.facts.retain(|fact| !failed.contains(&fact.item().slot));
+        self.defaults.retain(|(slot, _)| !failed.contains(slot));
         self.begun.retain(|(slot, _)| !failed.contains(slot));
         self.blocks.retain(|key, _| !failed.contains(&key.slot));
         self.profiles.retain(|_, (slot, _)| !failed.contains(slot));

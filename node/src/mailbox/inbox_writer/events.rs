@@ -5,7 +5,7 @@ use std::time::Duration;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, Slot, UserId};
 use tertulia_wire::{
     EventRecord,
-    cluster::{DeliverStanding, InboxRow, Membership, Reader},
+    cluster::{DeliverStanding, GroupSize, InboxRow, Membership, Reader},
 };
 use tokio::time::timeout;
 
@@ -16,9 +16,9 @@ use super::{
     queue::{FoldEntry, FoldItem, Round},
 };
 use crate::{
-    jobs::notify::{Fact, Item},
+    jobs::notify::{Fact, Item, Urgency},
     mailbox::{
-        fold::{EventFacts, Folded, apply, fill, fold, is_visible_to, peer_of, stand},
+        fold::{EventFacts, Folded, apply, fill, fold, is_visible_to, notify_of, peer_of, stand},
         following,
     },
     metrics as names,
@@ -76,6 +76,7 @@ impl InboxWriter {
         let key = (user, event.conversation);
         let Some(row) = self.row(changes, &key) else { return false };
         let visibility_before = row.map(visibility_of);
+        let notify_before = row.map(notify_of).unwrap_or_default();
         let unread_after = row.filter(|row| row.last_message_no > row.read_message_no).map(|row| row.read_seq);
         let (changed, whole) = match fold(row, user, membership, event) {
             Folded::Unchanged => return true,
@@ -96,7 +97,9 @@ impl InboxWriter {
                 changes.facts.extend(event.is_reading.then_some(Fact::Seen(item)));
             } else if event.counts_as_message {
                 let (created_at_ms, trace) = (event.created_at_ms, event.trace);
-                changes.facts.push(Fact::Message { item, event: event.id, created_at_ms, trace });
+                let is_for_crowd = changed.size == GroupSize::Large && !event.mentioned.contains(&user);
+                let urgency = if is_for_crowd { Urgency::Crowd } else { Urgency::Personal };
+                changes.facts.push(Fact::Message { item, event: event.id, created_at_ms, trace, urgency });
             }
             let read = changed.left_seq.unwrap_or(changed.read_seq);
             match (unread_after, &event.deletes) {
@@ -106,6 +109,10 @@ impl InboxWriter {
                 }
                 _ => {}
             }
+        }
+        if notify_of(&changed) != notify_before {
+            changes.facts.push(Fact::Uncounted(Item { slot, user, conversation: event.conversation, seq: event.seq }));
+            changes.defaults.push((slot, key));
         }
         if let Some(watcher) = changed.peer
             && visibility_before != Some(visibility_of(&changed))

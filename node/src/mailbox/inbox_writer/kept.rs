@@ -4,6 +4,7 @@
 use tertulia_shard_map::{Seq, Slot};
 use tertulia_wire::{
     Open,
+    client::KeptChange,
     cluster::{CallReply, Keep, Refusal},
 };
 
@@ -19,7 +20,9 @@ pub(super) fn decide(memory: &Memory, changes: &mut Changes, slot: Slot, keep: &
     if let Some(changed) = row.and_then(|row| fold::keep(row, keep)) {
         changes.rows.insert(key, (slot, changed));
         changes.kept.insert(key);
-        if keep.change.get().is_some_and(|it| it.muted_until_ms > Some(0) || it.hidden_seq > Some(Seq::ZERO)) {
+        let may_count_less =
+            |it: &KeptChange| it.muted_until_ms > Some(0) || it.hidden_seq > Some(Seq::ZERO) || it.notify.is_some();
+        if keep.change.get().is_some_and(may_count_less) {
             let item = Item { slot, user: keep.user, conversation: keep.conversation, seq: Seq::ZERO };
             changes.facts.push(Fact::Uncounted(item));
         }

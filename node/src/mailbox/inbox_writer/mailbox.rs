@@ -70,8 +70,8 @@ impl Mailbox {
         if let Some(known) = self.rows.get(&conversation) {
             return Some(known.as_deref());
         }
-        let (index, head) = self.index.as_ref().zip(self.head.as_ref())?;
-        let exists = index.has(conversation) || head.large.iter().any(|(id, _)| *id == conversation);
+        let (index, _) = self.index.as_ref().zip(self.head.as_ref())?;
+        let exists = index.has(conversation) || self.is_in_large_group(conversation);
         (!exists).then_some(None)
     }
 
@@ -83,9 +83,13 @@ impl Mailbox {
         Some(plan)
     }
 
-    /// The rows that may have unread messages.
-    pub fn unread_rows(&self) -> Option<Vec<UnreadRow>> {
-        self.unread.as_ref().map(UnreadRows::to_vec)
+    /// The rows that may have unread messages, and the users whose messages do not count in them.
+    pub fn unread_rows(&self) -> Option<(Vec<UnreadRow>, Vec<UserId>)> {
+        self.unread.as_ref().map(|unread| (unread.to_vec(), unread.blocked()))
+    }
+
+    pub fn is_in_large_group(&self, conversation: ConversationId) -> bool {
+        self.head.as_ref().is_some_and(|head| head.large.iter().any(|(id, _)| *id == conversation))
     }
 
     pub(super) fn block(&self, other: UserId) -> Option<StoredBlock> {
@@ -163,6 +167,7 @@ impl Mailbox {
 
     pub(super) fn set_block(&mut self, other: UserId, block: StoredBlock) {
         self.blocks.insert(other, block);
+        self.unread.iter_mut().for_each(|unread| unread.set_block(other, block.by_user));
     }
 
     pub(super) fn is_overfull(&self) -> bool {

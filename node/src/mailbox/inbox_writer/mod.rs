@@ -26,8 +26,11 @@ use std::{
 };
 
 use tertulia_runtime::clock;
-use tertulia_shard_map::{Epoch, Rev, ShardMap, Slot, UserId};
-use tertulia_wire::cluster::{BlockChange, Refusal};
+use tertulia_shard_map::{DirectPair, Epoch, Rev, Seq, ShardMap, Slot, UserId};
+use tertulia_wire::{
+    Open,
+    cluster::{BlockChange, Refusal},
+};
 use tokio::{
     sync::{mpsc, watch},
     task::yield_now,
@@ -45,7 +48,10 @@ use self::{
 use super::{presence::PresenceHandle, updates::SessionUpdate};
 use crate::{
     cluster::{losses::Losses, peers::Peers},
-    jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
+    jobs::{
+        notify::{Fact, Item, NotifyHandle},
+        webhooks::WebhooksHandle,
+    },
     store::{LaneConnection, WatchPair},
 };
 
@@ -288,8 +294,16 @@ impl InboxWriter {
 
     /// Publishes the round's results. Waiting for the sessions task cannot deadlock, because it never waits for a
     /// writer.
-    async fn publish(&mut self, changes: Changes) {
+    async fn publish(&mut self, mut changes: Changes) {
+        for (key, _) in changes.blocks.iter().filter(|(_, it)| it.now.by_user && !it.before.by_user) {
+            let conversation = DirectPair::new(key.user, key.other).conversation_id();
+            changes.facts.push(Fact::Blocked(Item { slot: key.slot, user: key.user, conversation, seq: Seq::ZERO }));
+        }
         self.notify.facts(changes.facts);
+        for (slot, key @ (user, conversation)) in changes.defaults {
+            let Some(kept) = self.memory.row(&key).flatten().and_then(|row| row.fields.value().kept) else { continue };
+            self.send(SessionUpdate::Kept { slot, user, conversation, kept: Open::new(kept), origin: None }).await;
+        }
         for (slot, watch_pair) in changes.begun {
             self.presence.visibility_changed(slot, watch_pair);
         }

@@ -5,7 +5,7 @@
 
 use std::fmt::Write as _;
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use deadpool_postgres::Object;
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, UserId};
 use tokio_postgres::{
@@ -17,24 +17,26 @@ use uuid::Uuid;
 use crate::store::{Store, StoreError, column, conversation_column, slot_column, user_column};
 
 /// The value of one parameter.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(in crate::store) enum Value {
     Int(i32),
     BigInt(Option<i64>),
     Id(Uuid),
     Flag(bool),
+    Bytes(Bytes),
 }
 
 /// The parameters of a statement.
 pub(in crate::store) type Key = Vec<Value>;
 
 impl Value {
-    const fn type_name(self) -> &'static str {
+    const fn type_name(&self) -> &'static str {
         match self {
             Self::Int(_) => "int",
             Self::BigInt(_) => "bigint",
             Self::Id(_) => "uuid",
             Self::Flag(_) => "bool",
+            Self::Bytes(_) => "bytea",
         }
     }
 
@@ -69,6 +71,7 @@ impl ToSql for Value {
             Self::BigInt(it) => it.to_sql_checked(of, out),
             Self::Id(it) => it.to_sql_checked(of, out),
             Self::Flag(it) => it.to_sql_checked(of, out),
+            Self::Bytes(it) => (&it[..]).to_sql_checked(of, out),
         }
     }
 
@@ -109,8 +112,8 @@ pub(in crate::store) async fn rows_of_each(
     keys: &[Key],
 ) -> Result<Vec<Vec<Row>>, StoreError> {
     let Some(first) = keys.first() else { return Ok(Vec::new()) };
-    let statement = client.prepare_cached(&for_keys(sql, first.iter().map(|it| it.type_name()))).await?;
-    let arrays = (0..first.len()).map(|index| Vec::from_iter(keys.iter().map(|key| key[index]))).collect::<Vec<_>>();
+    let statement = client.prepare_cached(&for_keys(sql, first.iter().map(Value::type_name))).await?;
+    let arrays = (0..first.len()).map(|index| Vec::from_iter(keys.iter().map(|key| &key[index]))).collect::<Vec<_>>();
     let params = Vec::from_iter(arrays.iter().map(|array| array as &(dyn ToSql + Sync)));
     let mut found = vec![Vec::new(); keys.len()];
     for row in client.query(&statement, &params).await? {

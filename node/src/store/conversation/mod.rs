@@ -8,6 +8,7 @@ pub(super) mod duplicates;
 pub(super) mod followers;
 pub(super) mod history;
 pub(super) mod imported;
+pub(super) mod listeners;
 pub(super) mod lists;
 pub(super) mod overview;
 mod owned_retention;

@@ -1,6 +1,6 @@
 //! Reads the last message of conversations, and counts their unread messages that still exist (ADR 43).
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use tertulia_connect::sql;
 use tertulia_shard_map::{Epoch, Seq, Slot, UserId};
@@ -22,22 +22,21 @@ use crate::store::{
     conversation::responses::{page, response_columns, shown},
     conversation::tails::Tail,
     counter,
-    user::unread_counts::Counted,
+    user::unread_counts::{Counted, CountedFor},
 };
 
 /// How many of a conversation's newest events are looked at. Older unread messages are counted by `message_no`.
 const EVENTS_MAX: u64 = 1000;
 /// The most conversations and unread events of a page whose read is merged with others.
 const NEWS_EVENTS_MAX: u64 = 32;
-const MENTIONERS_MAX: usize = 32;
 
 /// Counts the reader's unread messages after `$8` and up to `$9`, among the newest `$10` events. `$11` asks for the last message
-/// and the settings, and `$12` for mentions.
+/// and the settings, and `$12` for mentions. `$16` has the ids of the senders who do not count.
 ///
 /// `$13` to `$15` describe an earlier [`Counted`]. If that still fits, only the events after it are read.
 ///
 /// A body may mention the reader if it has the bytes of the id, or of `mentions_all`. Text can have those too, so the
-/// first 32 KiB of such bodies are returned for decoding, each after its sender's id.
+/// first 32 KiB of such bodies are returned for decoding.
 pub(in crate::store) const PREVIEW: &str = sql!(concat!(
     "SELECT head.owner, span.read, span.last, head.emptyings, span.continues, unread.changes_counted, \
        unread.count + coalesce((SELECT z.message_no - a.message_no + (a.kind = @message AND NOT a.silent)::integer \
@@ -53,13 +52,14 @@ pub(in crate::store) const PREVIEW: &str = sql!(concat!(
          WHERE head.first_seq IS NOT NULL AND head.last_seq IS NOT NULL OFFSET 0) span ON true \
      CROSS JOIN LATERAL (SELECT count(*) FILTER (WHERE x.is_unread), \
              bool_or(span.continues AND x.kind IN (@edit, @delete, @shadowed_delete) AND x.target_seq BETWEEN span.read + 1 AND $14) IS true AS changes_counted, \
-             array_agg(uuid_send(x.sender_id) || CASE WHEN x.bytes <= 32768 THEN x.body ELSE '' END) FILTER (WHERE x.may_mention) AS mentions \
-         FROM (SELECT y.kind, y.target_seq, y.sender_id, y.body, y.is_unread, y.may_mention, \
+             array_agg(CASE WHEN x.bytes <= 32768 THEN x.body ELSE '' END) FILTER (WHERE x.may_mention) AS mentions \
+         FROM (SELECT y.kind, y.target_seq, y.body, y.is_unread, y.may_mention, \
                       sum(octet_length(y.body)) FILTER (WHERE y.may_mention) OVER (ROWS UNBOUNDED PRECEDING) AS bytes \
                FROM (SELECT r.*, u.is_unread, u.is_unread AND $12 \
                                 AND (position(uuid_send($6) IN r.body) > 0 OR position('\\xa16cc3'::bytea IN r.body) > 0) AS may_mention \
                      FROM log_range(head.readable_slot, $5, greatest(span.read, span.edge, CASE WHEN span.continues THEN $14 END), span.last, $10) r, \
-                          LATERAL (SELECT r.kind = @message AND NOT r.silent AND r.deleted_at_ms IS NULL AND r.sender_id <> $6 AS is_unread) u) y) x) unread",
+                          LATERAL (SELECT r.kind = @message AND NOT r.silent AND r.deleted_at_ms IS NULL AND r.sender_id <> $6 \
+                                   AND position(uuid_send(r.sender_id) IN $16) = 0 AS is_unread) u) y) x) unread",
     page!(
         "$5",
         "span.last < head.log_seq",
@@ -87,29 +87,32 @@ pub type ServedSpan = ((Slot, Epoch), UnreadSpan);
 pub enum PreviewDetail {
     /// Only `unread_visible`.
     Count,
+    /// That and `unread_mentions`.
+    Mentions,
     Full,
 }
 
 impl Store {
     /// For each span, in order, its `unread_visible` if that is known without a read of the log. It is known if it is
     /// remembered or in the conversation's tail, or if the span has only unread messages, because a deletion would be one more event.
-    pub async fn known_counts(&self, user: UserId, spans: &[ServedSpan]) -> Result<Vec<Option<u64>>, StoreError> {
+    pub async fn known_counts(&self, whom: &CountedFor, spans: &[ServedSpan]) -> Result<Vec<Option<u64>>, StoreError> {
         let (mut counts, mut candidates, mut keys) = (Vec::with_capacity(spans.len()), Vec::new(), Vec::new());
         for (index, &(at, span)) in spans.iter().enumerate() {
             let as_of = self.unread_counts.as_of(at);
-            let remembered = as_of.and_then(|as_of| self.unread_counts.get(as_of, user, &span));
-            let of_tail = || self.preview_from_tail(user, (at, span), PreviewDetail::Count);
+            let remembered = as_of.and_then(|as_of| self.unread_counts.get(as_of, whom, &span));
+            let of_tail = || self.preview_from_tail(whom, (at, span), PreviewDetail::Count);
             counts.push(remembered.or_else(|| of_tail().map(|(_, preview)| preview.unread_visible)));
             let events = span.last_seq.and_then(|last| last.get().checked_sub(span.read_seq.get()));
-            if let Some(as_of) = as_of.filter(|_| counts[index].is_none() && events == Some(span.unread)) {
+            let is_whole = events == Some(span.unread) && whom.blocked_in(span.conversation).is_empty();
+            if let Some(as_of) = as_of.filter(|_| counts[index].is_none() && is_whole) {
                 candidates.push((index, as_of));
-                keys.push(self.span_key(user, (at, span)));
+                keys.push(self.span_key(whom.user, (at, span)));
             }
         }
         for ((index, as_of), rows) in candidates.into_iter().zip(self.ask_merged((Query::Lists, INTACT), keys).await?) {
             if !rows.is_empty() {
                 let (_, span) = spans[index];
-                self.unread_counts.insert(as_of, user, span, span.unread);
+                self.unread_counts.insert(as_of, whom, span, span.unread);
                 counts[index] = Some(span.unread);
             }
         }
@@ -119,13 +122,13 @@ impl Store {
     /// A preview for each span whose slot this node owns, in any order. It is empty where the user is not a member.
     pub async fn previews(
         &self,
-        user: UserId,
+        whom: &CountedFor,
         spans: &[ServedSpan],
         detail: PreviewDetail,
     ) -> Result<Vec<PreviewRecord>, StoreError> {
         let (mut tails, mut previews, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for &span in spans {
-            match self.preview_from_tail(user, span, detail) {
+            match self.preview_from_tail(whom, span, detail) {
                 Some((tail, preview)) => {
                     tails.push(tail);
                     previews.push(preview);
@@ -134,58 +137,60 @@ impl Store {
             }
         }
         if !self.confirm_tails(&tails).await? {
-            return self.stored_previews(user, spans, detail).await;
+            return self.stored_previews(whom, spans, detail).await;
         }
-        previews.extend(self.stored_previews(user, &others, detail).await?);
+        previews.extend(self.stored_previews(whom, &others, detail).await?);
         Ok(previews)
     }
 
     /// The preview, if the span and its last message are in the conversation's tail.
     fn preview_from_tail(
         &self,
-        user: UserId,
+        whom: &CountedFor,
         (at, span): ServedSpan,
         detail: PreviewDetail,
     ) -> Option<(Arc<Tail>, PreviewRecord)> {
-        let tail = self.tail(at, span.conversation, Reader::Member(user))?;
+        let tail = self.tail(at, span.conversation, Reader::Member(whom.user))?;
         let (last, is_full) = (tail.last_up_to(span.last_seq?)?, detail == PreviewDetail::Full);
-        let (mut unread, mut mentioned_by) = (0, BTreeMap::new());
-        for event in tail.after(span.read_seq)?.filter(|it| it.seq <= last.seq && it.sender != user && !it.is_silent())
-        {
+        let (mut unread, mut mentioning) = (0, 0);
+        let counts =
+            |it: &&EventRecord| it.seq <= last.seq && !it.is_silent() && whom.counts(span.conversation, it.sender);
+        for event in tail.after(span.read_seq)?.filter(counts) {
             unread += 1;
-            if is_full && mentions(&event.body, user) {
-                *mentioned_by.entry(event.sender).or_default() += 1;
-            }
+            mentioning += u64::from(detail != PreviewDetail::Count && mentions(&event.body, whom.user));
         }
-        let counted = Counted { unread, mentioned_by: Some(mentioned_by), ..Counted::default() };
+        let counted = Counted { unread, mentions: Some(mentioning), ..Counted::default() };
         let settings = if is_full { tail.audience.settings.value() } else { ConversationSettings::default() };
         let preview = preview(&span, &counted, settings, is_full.then(|| last.clone()));
         if span.unread > 0 {
-            self.unread_counts.insert(tail.as_of(), user, span, preview.unread_visible);
+            self.unread_counts.insert(tail.as_of(), whom, span, preview.unread_visible);
         }
         Some((tail, preview))
     }
 
     async fn stored_previews(
         &self,
-        user: UserId,
+        whom: &CountedFor,
         spans: &[ServedSpan],
         detail: PreviewDetail,
     ) -> Result<Vec<PreviewRecord>, StoreError> {
-        let is_full = detail == PreviewDetail::Full;
         let with_earlier = |&(at, span): &ServedSpan| {
-            let earlier = self.unread_counts.counted(at.1, user, span.conversation);
-            ((at, span), self.unread_counts.as_of(at), earlier.filter(|it| it.mentioned_by.is_some() || !is_full))
+            let earlier = self.unread_counts.counted(at.1, whom, span.conversation);
+            (
+                (at, span),
+                self.unread_counts.as_of(at),
+                earlier.filter(|it| it.mentions.is_some() || detail == PreviewDetail::Count),
+            )
         };
         let (mut unread, mut previews) = (Vec::from_iter(spans.iter().map(with_earlier)), Vec::new());
         // A span is read a second time if an edit or a deletion has outdated its earlier count.
         while !unread.is_empty() {
-            let keys = unread.iter().map(|(span, _, earlier)| self.preview_key(user, *span, is_full, earlier.as_ref()));
+            let keys = unread.iter().map(|(span, _, earlier)| self.preview_key(whom, *span, detail, earlier.as_ref()));
             let (statement, keys) = ((Query::Lists, PREVIEW), keys.collect());
             let found = if is_news(spans) {
                 self.ask_merged(statement, keys).await?
             } else {
-                self.ask_alone(Some(user), statement, keys).await?
+                self.ask_alone(Some(whom.user), statement, keys).await?
             };
             for (((at, span), as_of, earlier), rows) in std::mem::take(&mut unread).into_iter().zip(found) {
                 let row = rows.first().ok_or(StoreError::Unreadable("preview"))?;
@@ -196,14 +201,14 @@ impl Store {
                     unread.push(((at, span), as_of, None));
                     continue;
                 }
-                let counted = count(row, user, is_full, earlier)?;
+                let counted = count(row, whom.user, detail, earlier)?;
                 let message: Option<Uuid> = row.try_get(PREVIEW_COLUMNS)?;
                 let message = message.map(|_| shown(row, PREVIEW_COLUMNS)).transpose()?;
                 let preview = preview(&span, &counted, open::<ConversationSettings>(row, 8)?.value(), message);
                 if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
-                    self.unread_counts.insert(as_of, user, span, preview.unread_visible);
+                    self.unread_counts.insert(as_of, whom, span, preview.unread_visible);
                 }
-                self.unread_counts.keep(at.1, user, span.conversation, counted);
+                self.unread_counts.keep(at.1, whom, span.conversation, counted);
                 previews.push(preview);
             }
         }
@@ -216,12 +221,21 @@ impl Store {
         key
     }
 
-    fn preview_key(&self, user: UserId, span: ServedSpan, is_full: bool, earlier: Option<&Counted>) -> Key {
-        let mut key = self.span_key(user, span);
+    fn preview_key(
+        &self,
+        whom: &CountedFor,
+        span: ServedSpan,
+        detail: PreviewDetail,
+        earlier: Option<&Counted>,
+    ) -> Key {
+        let mut key = self.span_key(whom.user, span);
         key.extend([span.1.last_seq.into(), Value::counter(Some(EVENTS_MAX))]);
-        key.extend([is_full, has_mentions(is_full, earlier)].map(Value::Flag));
+        key.extend([detail == PreviewDetail::Full, has_mentions(detail, earlier)].map(Value::Flag));
         key.extend([earlier.map(|it| it.read), earlier.map(|it| it.last)].map(Value::from));
-        key.push(Value::counter(earlier.map(|it| it.emptyings)));
+        key.extend([
+            Value::counter(earlier.map(|it| it.emptyings)),
+            Value::Bytes(whom.blocked_in(span.1.conversation)),
+        ]);
         key
     }
 }
@@ -233,30 +247,25 @@ fn is_news(spans: &[ServedSpan]) -> bool {
     spans.iter().map(|(_, span)| 1 + events(span).min(EVENTS_MAX)).sum::<u64>() <= NEWS_EVENTS_MAX
 }
 
-/// A count without a preview looks for mentions only to keep those of the earlier count current.
-fn has_mentions(is_full: bool, earlier: Option<&Counted>) -> bool {
-    is_full || earlier.is_some_and(|it| it.mentioned_by.is_some())
+/// A mere count looks for mentions only to keep those of the earlier count current.
+fn has_mentions(detail: PreviewDetail, earlier: Option<&Counted>) -> bool {
+    detail != PreviewDetail::Count || earlier.is_some_and(|it| it.mentions.is_some())
 }
 
 /// Adds what the row has counted to the earlier count, if it continues that.
-fn count(row: &Row, user: UserId, is_full: bool, earlier: Option<Counted>) -> Result<Counted, StoreError> {
+fn count(row: &Row, user: UserId, detail: PreviewDetail, earlier: Option<Counted>) -> Result<Counted, StoreError> {
     let number = |index| row.try_get::<_, Option<i64>>(index).map(|it| it.map_or(0, counter));
-    let has_mentions = has_mentions(is_full, earlier.as_ref());
+    let has_mentions = has_mentions(detail, earlier.as_ref());
     let continues = row.try_get::<_, Option<bool>>(4)? == Some(true);
-    let Counted { unread, mentioned_by, .. } = earlier.filter(|_| continues).unwrap_or_default();
-    let mut mentioned_by = mentioned_by.unwrap_or_default();
-    let candidates: Option<Vec<&[u8]>> = row.try_get(7)?;
-    for (sender, body) in candidates.into_iter().flatten().filter_map(<[u8]>::split_first_chunk) {
-        if body.is_empty() || mentions(body, user) {
-            *mentioned_by.entry(UserId::from_bytes(*sender)).or_default() += 1;
-        }
-    }
+    let earlier = earlier.filter(|_| continues).unwrap_or_default();
+    let bodies: Option<Vec<&[u8]>> = row.try_get(7)?;
+    let mentioning = bodies.into_iter().flatten().filter(|body| body.is_empty() || mentions(body, user)).count();
     Ok(Counted {
         read: Seq::new(number(1)?),
         last: Seq::new(number(2)?),
         emptyings: number(3)?,
-        unread: unread + number(6)?,
-        mentioned_by: has_mentions.then_some(mentioned_by),
+        unread: earlier.unread + number(6)?,
+        mentions: has_mentions.then_some(earlier.mentions.unwrap_or(0) + mentioning as u64),
     })
 }
 
@@ -272,8 +281,6 @@ fn preview(
 ) -> PreviewRecord {
     // The part that is counted by `message_no` may hold the user's own messages.
     let unread_visible = counted.unread.min(span.last_seq.map_or(u64::MAX, |_| span.unread));
-    let by_sender = || counted.mentioned_by.iter().flat_map(BTreeMap::iter).map(|(sender, count)| (*sender, *count));
-    let unread_mentions: u64 = by_sender().map(|(_, count)| count).sum();
     let set = |text: String| (!text.is_empty()).then_some(text);
     PreviewRecord {
         conversation: span.conversation,
@@ -283,7 +290,7 @@ fn preview(
         key: settings.key,
         closed: settings.closed,
         unread_visible,
-        unread_mentions: unread_mentions.min(unread_visible),
+        unread_mentions: counted.mentions.unwrap_or(0).min(unread_visible),
         fields: Open::new(PreviewFields {
             title: set(settings.title),
             hidden_until_message: settings.hidden_until_message,
@@ -291,7 +298,6 @@ fn preview(
             encrypted: settings.encrypted,
             encryption: Some(settings.encryption).filter(|policy| !policy.is_unset()),
             encryption_on: settings.encryption_on,
-            mentioned_by: by_sender().take(MENTIONERS_MAX).collect(),
         }),
     }
 }

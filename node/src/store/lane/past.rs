@@ -1,4 +1,4 @@
-//! Commits members' history access, followers, bans, polls and deletions of conversations, in the statement of their batch.
+//! Commits members' history access and choices, followers, bans, polls and deletions of conversations, in the statement of their batch.
 
 use std::sync::OnceLock;
 
@@ -16,7 +16,7 @@ pub struct MemberPast {
     pub cleared_seq: Seq,
 }
 
-/// A change to what is readable of a conversation.
+/// A rare change of a conversation or its members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenPast {
     pub slot: Slot,
@@ -26,14 +26,34 @@ pub struct WrittenPast {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PastChange {
-    Member { user: UserId, joined_seq: Seq, past: MemberPast },
-    Banned { user: UserId, by: UserId, at_ms: i64, is_locked: bool },
+    Member {
+        user: UserId,
+        joined_seq: Seq,
+        past: MemberPast,
+    },
+    Banned {
+        user: UserId,
+        by: UserId,
+        at_ms: i64,
+        is_locked: bool,
+    },
     Unbanned(UserId),
     Deleted(Seq),
+    /// Whether the member has chosen to be notified of all messages. `None` follows the group's default.
+    Chosen {
+        user: UserId,
+        joined_seq: Seq,
+        listens: Option<bool>,
+    },
+    /// The user's next run for `message.unread` begins after this event.
+    Skipped {
+        user: UserId,
+        up_to: Seq,
+    },
 }
 
 impl LaneConnection {
-    /// Commits a batch that changes history access, followers, bans or polls, or deletes a conversation. `of_batch` are
+    /// Commits a batch that changes history access, choices, followers, bans or polls, or deletes a conversation. `of_batch` are
     /// the parameters of `statement`, which must be the same in every call.
     pub(super) async fn append_with_past(
         &mut self,
@@ -43,6 +63,7 @@ impl LaneConnection {
     ) -> Result<(), StoreError> {
         static WHOLE: OnceLock<String> = OnceLock::new();
         let (mut members, mut deletions, mut bans) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut choices, mut skips) = (Vec::new(), Vec::new());
         for it in &batch.pasts {
             let (slot, conversation) = (slot_column(it.slot), conversation_column(it.conversation));
             match it.change {
@@ -55,10 +76,16 @@ impl LaneConnection {
                 }
                 PastChange::Unbanned(user) => bans.push((slot, conversation, user_column(user), None, None, false)),
                 PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
+                PastChange::Chosen { user, joined_seq, listens } => {
+                    choices.push((slot, conversation, user_column(user), column(joined_seq.get()), listens));
+                }
+                PastChange::Skipped { user, up_to } => {
+                    skips.push((slot, conversation, user_column(user), column(up_to.get())));
+                }
             }
         }
         let followers = Vec::from_iter(batch.followers());
-        let params: [&(dyn ToSql + Sync); 22] = [
+        let params: [&(dyn ToSql + Sync); 31] = [
             &collect(&bans, |it| it.0),
             &collect(&bans, |it| it.1),
             &collect(&bans, |it| it.2),
@@ -81,14 +108,24 @@ impl LaneConnection {
             &collect(&batch.polls, |it| conversation_column(it.conversation)),
             &collect(&batch.polls, |it| column(it.seq.get())),
             &collect(&batch.polls, |it| it.is_closed),
+            &collect(&choices, |it| it.0),
+            &collect(&choices, |it| it.1),
+            &collect(&choices, |it| it.2),
+            &collect(&choices, |it| it.3),
+            &collect(&choices, |it| it.4),
+            &collect(&skips, |it| it.0),
+            &collect(&skips, |it| it.1),
+            &collect(&skips, |it| it.2),
+            &collect(&skips, |it| it.3),
         ];
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
             // Bans are written first, because deleting a conversation must lift all of them.
-            let [bans, past, followers, polls] = [0..6, 6..14, 14..18, 18..22].map(|range| places[range].join(","));
+            let [bans, past, followers, polls, choices] =
+                [0..6, 6..14, 14..18, 18..22, 22..31].map(|range| places[range].join(","));
             format!(
                 "{statement}, commit_lockable_bans({bans}), commit_past({past}), commit_followers({followers}), \
-                 commit_polls({polls})"
+                 commit_polls({polls}), commit_choices({choices})"
             )
         });
         self.ask(whole, &[of_batch, &params].concat()).await.map(drop)

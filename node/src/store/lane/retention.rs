@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use tertulia_shard_map::{ConversationId, Epoch, Slot};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot};
 use tertulia_wire::{client::Timer, cluster::ReleasedFile};
 use tokio_postgres::types::ToSql;
 
@@ -12,8 +12,9 @@ use crate::store::{
     slot_column,
 };
 
-const EXPIRE: &str = "SELECT disappeared, expired, removed, next_ms, rooms_with_expired_grants($5, $7) \
-     FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
+const EXPIRE: &str = "SELECT disappeared, expired, removed, next_ms, rooms_with_expired_grants($5, $7), gone.conversations, gone.seqs \
+     FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14) step \
+     LEFT JOIN LATERAL (SELECT * FROM expired_at($5, $7) WHERE step.disappeared + step.expired > 0 OFFSET 0) gone ON true";
 const SETTLE: &str = "SELECT settle_files($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 const RELEASE: &str = "SELECT release_uploads($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
@@ -76,6 +77,8 @@ pub struct ExpiryStep {
     pub next_ms: Option<i64>,
     /// The rooms in which a follower's grant has expired.
     pub rooms: Vec<ConversationId>,
+    /// The conversations that have lost messages, each with the newest of those.
+    pub newest_gone: Vec<(ConversationId, Seq)>,
 }
 
 impl LaneConnection {
@@ -98,7 +101,10 @@ impl LaneConnection {
         let _removal = self.store.unread_counts.begin_removal(owned.0);
         let rows = self.ask_for_slot(EXPIRE, owned, &params).await?;
         let row = rows.first().ok_or(StoreError::Unreadable("the result of a retention step"))?;
+        let conversations = row.try_get::<_, Option<Vec<_>>>(5)?.into_iter().flatten().map(conversation_from);
+        let seqs = row.try_get::<_, Option<Vec<_>>>(6)?.into_iter().flatten().map(|seq| Seq::new(counter(seq)));
         Ok(ExpiryStep {
+            newest_gone: conversations.zip(seqs).collect(),
             disappeared: counter(row.try_get(0)?),
             expired: counter(row.try_get(1)?),
             removed: counter(row.try_get(2)?),

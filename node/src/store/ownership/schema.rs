@@ -49,6 +49,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V38__closed_recovery"
     "V39__bans_as_rows"
     "V40__safe_defaults"
+    "V41__listeners"
 );
 
 macro_rules! functions {
@@ -63,7 +64,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "log" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
-    "bans" "directory" "journal" "followers" "responses" "backfill" "lease" "access"
+    "bans" "directory" "journal" "followers" "responses" "backfill" "lease" "access" "listeners"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -240,6 +241,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(sql_names::expand(FUNCTIONS).as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (40, "fffeb0dc8fad77af"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (41, "46c012a7f2f04a20"), "the hash may change only with the number");
     }
 }

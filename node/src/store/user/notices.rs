@@ -4,15 +4,19 @@ use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::{
     Open, SignIn, SignOuts,
-    client::ProfileFields,
+    client::{Notify, ProfileFields},
     cluster::{DeviceOptions, Mute, NotificationDevice, Platform, PushPreferences, QuietHours, RowFields},
 };
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use crate::store::{
-    Store, StoreError, connections::meter::Query, connections::planned::planned_for_once, conversation::history::owner,
-    conversation::record::open, conversation_column, conversation_from, counter, event_from, slot_column, user_column,
+    Store, StoreError,
+    connections::meter::Query,
+    connections::planned::planned_for_once,
+    conversation::history::{owner, size},
+    conversation::record::open,
+    conversation_column, conversation_from, counter, event_from, slot_column, user_column,
 };
 use crate::time_zones;
 
@@ -50,7 +54,8 @@ const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 
 pub(in crate::store) const FACTS: &str = devices!(
     ", a.quiet_from, a.quiet_to, a.utc_offset, a.time_zone, a.previews IS FALSE, i.read_seq, i.last_seq, i.fields, \
        (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
-       EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), p.disabled IS TRUE",
+       EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), p.disabled IS TRUE, \
+       i.large IS TRUE",
     "LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8 \
      LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6"
 );
@@ -200,6 +205,7 @@ pub struct NoticeFacts {
     /// The newest event that has reached the user's inbox row.
     pub last_seq: Seq,
     pub hides_previews: bool,
+    pub notify: Notify,
 }
 
 /// A conversation in which a user with a device may need notifications for events after `after`.
@@ -295,6 +301,7 @@ impl Store {
             read_seq: seq(first + 5)?,
             last_seq: seq(first + 6)?,
             muted_until_ms: kept_mute(row, first + 7)?.or(row.try_get(first + 8)?).unwrap_or(0),
+            notify: open::<RowFields>(row, first + 7)?.value().notify(size(row.try_get(first + 11)?)),
             blocked: row.try_get(first + 9)?,
             disabled: row.try_get(first + 10)? || profile.sanctions.ban(clock::unix_ms()).is_some(),
         };

@@ -18,11 +18,11 @@ const ATTEMPTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot =
                                AND f.incarnation = $4) AS owner, \
             (SELECT n.attempts FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
             (SELECT min(d.active_since_ms) FROM device d WHERE d.slot = $1 AND d.user_id = $5 AND d.state = 1)";
-/// Reads all of the slot's notices, once per take-over.
-const SHOWN: &str = "SELECT n.user_id, n.conversation_id, i.read_seq, n.shown_seq FROM notice n \
-     JOIN inbox i ON i.slot = $1 AND i.user_id = n.user_id AND i.conversation_id = n.conversation_id \
-     WHERE n.slot = $1 AND n.shown_seq IS NOT NULL AND n.shown_seq > i.read_seq AND i.left_seq IS NULL \
-       AND i.last_at_ms > $2 LIMIT $3";
+/// Reads all of the slot's notices, once per take-over. Each user has at least one row.
+const SHOWN: &str = "SELECT u.user_id, i.conversation_id, i.read_seq, n.shown_seq \
+     FROM (SELECT DISTINCT x.user_id FROM notice x WHERE x.slot = $1 AND x.shown_seq IS NOT NULL) u \
+     LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = u.user_id AND i.left_seq IS NULL AND (i.large OR i.last_message_no > i.read_message_no) \
+     LEFT JOIN notice n ON n.slot = $1 AND n.user_id = u.user_id AND n.conversation_id = i.conversation_id LIMIT $2";
 
 pub struct StoredAttempts {
     /// The newest first.
@@ -31,11 +31,12 @@ pub struct StoredAttempts {
     pub has_device_since_ms: Option<i64>,
 }
 
-/// A conversation whose notifications after `read` up to `newest` may be on a screen.
+/// A user who has been notified on a device that takes withdrawals.
 pub struct StoredShown {
     pub user: UserId,
-    pub conversation: ConversationId,
-    pub read: Seq,
+    /// A conversation that the user's icon may count, and its read mark.
+    pub unread: Option<(ConversationId, Seq)>,
+    /// Its notifications after that mark and up to here may be on a screen.
     pub newest: Seq,
 }
 
@@ -55,15 +56,16 @@ impl Store {
         Ok(StoredAttempts { attempts, has_device_since_ms: row.try_get(2)? })
     }
 
-    /// The notifications that devices may still show, in conversations with an event after `since_ms`.
-    pub async fn shown(&self, slot: Slot, since_ms: i64, limit: usize) -> Result<Vec<StoredShown>, StoreError> {
+    /// The notifications and numbers that the slot's devices may still show.
+    pub async fn shown(&self, slot: Slot, limit: usize) -> Result<Vec<StoredShown>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
         let statement = planned_for_once(&client, SHOWN, slot).await?;
-        let rows = client.query(&statement, &[&slot, &since_ms, &(limit as i64)]).await?;
+        let rows = client.query(&statement, &[&slot, &(limit as i64)]).await?;
         let shown = |row: &Row| {
-            let (read, newest) = (Seq::new(counter(row.try_get(2)?)), Seq::new(counter(row.try_get(3)?)));
-            Ok(StoredShown { user: user(row, 0)?, conversation: conversation_from(row.try_get(1)?), read, newest })
+            let seq = |index| row.try_get::<_, Option<i64>>(index).map(|seq| Seq::new(seq.map_or(0, counter)));
+            let unread = row.try_get::<_, Option<_>>(1)?.map(conversation_from).zip(Some(seq(2)?));
+            Ok(StoredShown { user: user(row, 0)?, unread, newest: seq(3)? })
         };
         rows.iter().map(shown).collect()
     }

@@ -189,7 +189,16 @@ impl Merge<'_> {
                 continue;
             }
             let Some(own) = self.keep(conversation, KeptChange::default(), Vec::new()).await? else { continue };
-            let change = inherited(&own, &theirs);
+            let mut change = inherited(&own, &theirs);
+            if let Some(notify) = change.notify.filter(|_| !conversation.is_direct()) {
+                let choice = call::notify::Choose { conversation, user: self.into, notify };
+                match found(self.ask(Key::Conversation(conversation), choice).await) {
+                    Err(error) if matches!(error.downcast_ref(), Some(Refusal::LimitReached(_))) => {
+                        change.notify = None
+                    }
+                    chosen => drop(chosen?),
+                }
+            }
             if !change.is_empty() {
                 self.count("kept_states");
             }

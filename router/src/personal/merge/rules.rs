@@ -79,6 +79,7 @@ pub(super) fn inherited(own: &Kept, theirs: &Kept) -> KeptChange {
         custom: field(&own.custom, &theirs.custom),
         // `cleared_seq` is handed over with the membership.
         cleared_seq: None,
+        notify: field(&own.notify, &theirs.notify),
     }
 }
 

@@ -1,7 +1,6 @@
 //! Routes for the conversation list and for groups.
 
 use axum::http::StatusCode;
-use futures_util::future::OptionFuture;
 use serde::Serialize;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -11,17 +10,14 @@ use tertulia_wire::{
 };
 use utoipa::ToSchema;
 
-use crate::{
-    commands::conversation_row,
-    rest::{
-        Json, Problem,
-        bodies::{IdempotencyKey, NewConversation, NewName},
-        caller::AsUser,
-        cluster::ClusterAccess,
-        cursor::Cursor,
-        extract::{Body, Path, Query},
-        params::{ConversationPath, ListParams},
-    },
+use crate::rest::{
+    Json, Problem,
+    bodies::{IdempotencyKey, NewConversation, NewName},
+    caller::AsUser,
+    cluster::ClusterAccess,
+    cursor::Cursor,
+    extract::{Body, Path, Query},
+    params::{ConversationPath, ListParams},
 };
 
 /// A page of the conversation list, newest first.
@@ -29,7 +25,7 @@ use crate::{
 pub struct ConversationList {
     pub conversations: Vec<ConversationRow>,
     pagination: Pagination,
-    /// The user's unread messages in all conversations.
+    /// The sum of `unread_visible` over all conversations. It is an estimate except on the first page.
     unread_total: u64,
     /// With `previews`, on the first page: the number for the app's icon.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -88,20 +84,17 @@ pub async fn list_of(
     let last = page.rows.last().filter(|_| page.has_more);
     let end = last.map(|row| Cursor(InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation }));
     let pagination = Pagination { has_more: end.is_some(), next_cursor: end.map(|cursor| cursor.to_string()), limit };
-    let (mut conversations, badge) = if params.previews {
-        let steps = ask.steps();
-        let badge = OptionFuture::from(before.is_none().then(|| steps.badge_of_page(user)));
-        tokio::join!(steps.previewed(user, page.rows), badge)
-    } else {
-        (page.rows.into_iter().map(conversation_row).collect(), None)
-    };
+    let steps = ask.steps();
+    let totals = steps.totals(user, page.unread_total, before.is_none(), params.previews);
+    let (mut conversations, (unread_total, badge)) =
+        tokio::join!(steps.listed(user, page.rows, params.previews), totals);
     if let Some(attachments) = ask.attachments {
         attachments.receipts().add_to_previews(&mut conversations);
     }
     if let Some(screen) = ask.screen {
         screen.moderation.pictures().hide_in_rows(&mut conversations);
     }
-    ConversationList { conversations, pagination, unread_total: page.unread_total, badge: badge.flatten() }
+    ConversationList { conversations, pagination, unread_total, badge }
 }
 
 /// Create a group

@@ -56,6 +56,10 @@ pub struct DeviceRegistration {
     #[serde(default)]
     #[schema(nullable)]
     withdraw: bool,
+    /// Whether this Android app draws its notifications itself, from FCM's data messages. The default is the cluster's
+    /// `push.android_messages`.
+    #[serde(default)]
+    draws: Option<bool>,
 }
 
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, ToSchema)]
@@ -150,9 +154,21 @@ pub struct MuteUntil {
 #[utoipa::path(post, path = "/v1/devices/register", tag = "Devices", request_body = DeviceRegistration,
     responses((status = 200, description = "Registered", body = Registered)))]
 pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>) -> Result<Json<Registered>, Problem> {
-    let DeviceRegistration { token, platform, app_version, shared, provider, app, sandbox, language, events, withdraw } =
-        body;
-    let (platform, options) = (platform.into(), DeviceOptions { provider, app, sandbox, language, events, withdraw });
+    let DeviceRegistration {
+        token,
+        platform,
+        app_version,
+        shared,
+        provider,
+        app,
+        sandbox,
+        language,
+        events,
+        withdraw,
+        draws,
+    } = body;
+    let (platform, options) =
+        (platform.into(), DeviceOptions { provider, app, sandbox, language, events, withdraw, draws });
     let options = push_options::checked(user.push_config(), platform, &token, options);
     let options = Open::new(options.map_err(|why| Problem::new(ErrorCode::BadRequest, why))?);
     let sign_in = Some(Box::new(user.identity.sign_in));

@@ -3,6 +3,7 @@
 //! A periodic statement can fall into any one attempt, so the cheapest of a few counts.
 
 mod actions;
+mod listeners;
 mod reads;
 mod stage;
 

@@ -48,8 +48,9 @@ fn message(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> Value
         }
         Platform::Web => message["webpush"] = json!({"headers": {"TTL": ttl_s.to_string(), "Urgency": "high"}}),
     }
+    let draws = target.route.draws.unwrap_or(app.android == AndroidMessages::Data);
     match push {
-        Push::Show(it) if target.platform == Platform::Android && app.android == AndroidMessages::Data => {
+        Push::Show(it) if target.platform == Platform::Android && draws => {
             add_for_app(&mut message["data"], target, it);
         }
         Push::Show(it) => add_for_system(&mut message, target.platform, it, app),

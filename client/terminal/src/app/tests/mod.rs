@@ -95,6 +95,7 @@ fn summary(id: ConversationId, messages: &[Message], unread: u64) -> Conversatio
         newest: messages.last().cloned(),
         settings: Default::default(),
         kept: Default::default(),
+        notify: tertulia_client::Notify::All,
         unread_visible: unread,
         unread_mentions: 0,
         last_message_no: Default::default(),

@@ -187,6 +187,7 @@ impl Default for QueueConfig {
 pub struct PushConfig {
     pub enabled: bool,
     pub push_after_ms: u64,
+    pub large_group_interval_ms: u64,
     pub expires_ms: u64,
     pub link_scheme: String,
     pub fcm_service_account_file: Option<PathBuf>,
@@ -216,6 +217,7 @@ impl Default for PushConfig {
         Self {
             enabled: true,
             push_after_ms: 3_000,
+            large_group_interval_ms: 60_000,
             expires_ms: 24 * 60 * 60 * 1_000,
             link_scheme: "tertulia".to_owned(),
             fcm_service_account_file: None,

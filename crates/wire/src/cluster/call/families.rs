@@ -11,7 +11,7 @@ use super::{ReplyFamily, Request, UnexpectedReply, callers::*, rate::Rate};
 use crate::{
     EventRecord, Open,
     audit::{AuditPage, AuditRead, AuditReply, Stamped},
-    client::{BanPage, ReactionPage},
+    client::{BanPage, Notify, ReactionPage},
     cluster::{external_ids::mapped, *},
     reports::{Removal, ReportRecord, ReportSummary},
 };
@@ -142,12 +142,28 @@ pub mod list {
         /// `Previews`, `Counts` and `Online` may span slots. Their answers leave out those that the node cannot read now.
         pub enum ListCall in Call::List {
             /// To the owner of the user's slot: the conversations that count for the badge.
-            Unread { user: UserId } -> ListReply::Unread { spans: Vec<UnreadSpan>, further: u64 }
+            Unread {
+                user: UserId,
+                /// Also those that do not.
+                #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+                with_rest: bool,
+            } -> ListReply::Unread(UnreadSpans)
                 => { from: ROUTERS, rate: None, users: [] }
-            Previews { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
+            Previews {
+                user: UserId,
+                spans: Vec<UnreadSpan>,
+                /// As in [`UnreadSpans`].
+                #[serde(default, skip_serializing_if = "Vec::is_empty")]
+                blocked: Vec<UserId>,
+            } -> ListReply::Previews(Vec<PreviewRecord>)
                 => { from: ROUTERS, rate: None, users: [] }
-            /// Previews with `unread_visible` only.
-            Counts { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
+            /// Previews with only the counts that the badge needs.
+            Counts {
+                user: UserId,
+                spans: Vec<UnreadSpan>,
+                #[serde(default, skip_serializing_if = "Vec::is_empty")]
+                blocked: Vec<UserId>,
+            } -> ListReply::Previews(Vec<PreviewRecord>)
                 => { from: ROUTERS, rate: None, users: [] }
             Reactions(read: ReactionsRead) -> ListReply::Reactions(ReactionPage)
                 => { from: ROUTERS, rate: None, users: [] }
@@ -191,9 +207,14 @@ pub mod notify {
             Heading { user: UserId, conversation: ConversationId } -> NotifyReply::Heading(ConversationHeading)
                 => { from: WORKERS, rate: None, users: [] }
             /// The same as `ListCall::Unread`.
-            Unread { user: UserId } -> ListReply::Unread { spans: Vec<UnreadSpan>, further: u64 }
+            Unread { user: UserId } -> ListReply::Unread(UnreadSpans)
                 => { from: WORKERS, rate: None, users: [] }
-            Counts { user: UserId, spans: Vec<UnreadSpan> } -> ListReply::Previews(Vec<PreviewRecord>)
+            Counts {
+                user: UserId,
+                spans: Vec<UnreadSpan>,
+                #[serde(default, skip_serializing_if = "Vec::is_empty")]
+                blocked: Vec<UserId>,
+            } -> ListReply::Previews(Vec<PreviewRecord>)
                 => { from: WORKERS, rate: None, users: [] }
             /// The devices for a withdrawal or a test.
             Targets { user: UserId } -> NotifyReply::Targets { devices: Vec<NotificationDevice>, connected: Vec<DeviceId> }
@@ -209,6 +230,15 @@ pub mod notify {
             /// The first message of the conversation whose notification is still to be sent.
             FirstPending { user: UserId, conversation: ConversationId } -> NotifyReply::FirstPending(Option<Seq>)
                 => { from: ROUTERS, rate: None, users: [] }
+            /// Gives the owner of a group's slot a member's choice, by which it finds the listeners.
+            Choose { conversation: ConversationId, user: UserId, notify: Notify } -> NotifyReply::Recorded
+                => { from: ROUTERS, level: LEVEL, rate: None, users: [] }
+            /// To the owner of the conversation's slot: the user's next run for `message.unread` begins after `up_to`.
+            SkipUnread { conversation: ConversationId, user: UserId, up_to: Seq } -> NotifyReply::Recorded
+                => { from: WORKERS, level: LEVEL, rate: None, users: [] }
+            /// Answers those of the mailboxes' slots that have taken it. It is harmless to repeat.
+            Bulletin { slots: Vec<Slot>, news: News } -> NotifyReply::Taken(Vec<Slot>)
+                => { from: NODES, level: LEVEL, rate: None, users: [] }
         }
     }
 }

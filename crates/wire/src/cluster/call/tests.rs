@@ -1,7 +1,7 @@
 use tertulia_shard_map::{MapVersion, Slot, UserId};
 
 use super::*;
-use crate::cluster::{ListCall, ListReply, PersonalReply, Refusal};
+use crate::cluster::{ListReply, NotifyCall, PersonalReply, Refusal, UnreadSpans};
 
 const ANA: UserId = UserId::from_u128(1);
 
@@ -10,14 +10,15 @@ fn a_typed_request_converts_to_the_matching_call_variant() {
     assert_eq!(Status.into_call(), Call::Status);
     assert_eq!(Heads(vec![]).into_call(), Call::Heads(vec![]));
     assert_eq!(Devices { user: ANA }.into_call(), Call::Devices { user: ANA });
-    assert_eq!(list::Unread { user: ANA }.into_call(), Call::List(Box::new(ListCall::Unread { user: ANA })));
+    assert_eq!(notify::Unread { user: ANA }.into_call(), Call::Notify(Box::new(NotifyCall::Unread { user: ANA })));
 }
 
 #[test]
 fn an_answer_is_packed_into_its_variant_and_unpacked_from_it() {
-    let unread = CallReply::List(Box::new(ListReply::Unread { spans: vec![], further: 3 }));
-    assert_eq!(notify::Unread::answer((vec![], 3)), unread);
-    assert_eq!(notify::Unread::read_answer(unread), Ok((vec![], 3)));
+    let spans = UnreadSpans { further: 3, ..UnreadSpans::default() };
+    let unread = CallReply::List(Box::new(ListReply::Unread(spans.clone())));
+    assert_eq!(notify::Unread::answer(spans.clone()), unread);
+    assert_eq!(notify::Unread::read_answer(unread), Ok(spans));
     let version = MapVersion::ZERO;
     assert_eq!(tertulia_shard_map::Change::read_answer(CallReply::Propose { version }), Ok(version));
 }

@@ -22,7 +22,7 @@ fn item(user: UserId, seq: u64) -> Item {
 
 fn message(user: UserId, seq: u64) -> Fact {
     let (item, event) = (item(user, seq), EventId::from_u128(seq.into()));
-    Fact::Message { item, event, created_at_ms: LATER, trace: None }
+    Fact::Message { item, event, created_at_ms: LATER, trace: None, urgency: Urgency::Personal }
 }
 
 fn tracker() -> PendingNotifications {
@@ -47,18 +47,18 @@ fn handled(tracker: &mut PendingNotifications) -> Option<u64> {
 fn offline_users_are_notified_at_once_and_online_ones_after_the_ack_timeout() {
     let mut tracker = tracker();
     tracker.fact(message(ANA, 1), LATER);
-    assert_eq!(seqs(&tracker.due(LATER, 10)), [1]);
+    assert_eq!(seqs(&tracker.due(false, LATER, 10)), [1]);
     tracker.attached(SLOT, ANA);
     tracker.fact(message(ANA, 2), LATER);
-    assert!(tracker.due(LATER + 4_999, 10).is_empty());
-    assert_eq!(seqs(&tracker.due(LATER + 5_000, 10)), [2]);
+    assert!(tracker.due(false, LATER + 4_999, 10).is_empty());
+    assert_eq!(seqs(&tracker.due(false, LATER + 5_000, 10)), [2]);
     tracker.fact(message(ANA, 3), LATER);
     tracker.fact(Fact::Seen(item(ANA, 3)), LATER);
-    assert!(tracker.due(LATER + 100_000, 10).is_empty(), "a session has acknowledged all of them");
+    assert!(tracker.due(false, LATER + 100_000, 10).is_empty(), "a session has acknowledged all of them");
     assert_eq!((tracker.len(), tracker.wants(&item(ANA, 3))), (0, Some(NotificationNeed::Unneeded)));
     tracker.left(SLOT, ANA);
     tracker.fact(message(ANA, 4), LATER);
-    assert_eq!(seqs(&tracker.due(LATER, 10)), [4]);
+    assert_eq!(seqs(&tracker.due(false, LATER, 10)), [4]);
 }
 
 #[test]
@@ -78,12 +78,12 @@ fn a_notification_is_retried_until_final_and_holds_back_the_handled_position() {
     for seq in 1..=3 {
         tracker.fact(message(ANA, seq), LATER);
     }
-    assert_eq!(seqs(&tracker.due(LATER, 2)), [1, 2]);
-    let third = tracker.due(LATER, 10);
+    assert_eq!(seqs(&tracker.due(false, LATER, 2)), [1, 2]);
+    let third = tracker.due(false, LATER, 10);
     assert_eq!(seqs(&third), [3]);
     tracker.not_taken(&third, LATER + 1_000);
-    assert_eq!(seqs(&tracker.due(LATER + 1_000, 10)), [3]);
-    assert_eq!(seqs(&tracker.due(LATER + 30_000, 10)), [1, 2], "again");
+    assert_eq!(seqs(&tracker.due(false, LATER + 1_000, 10)), [3]);
+    assert_eq!(seqs(&tracker.due(false, LATER + 30_000, 10)), [1, 2], "again");
     tracker.is_final(&item(ANA, 3));
     assert_eq!(handled(&mut tracker), None);
     tracker.is_final(&item(ANA, 1));
@@ -102,15 +102,15 @@ fn notifications_wait_for_the_load_and_a_grace_period_after_a_take_over() {
     tracker.fact(message(ANA, 2), LATER);
     tracker.fact(message(BEA, 1), LATER);
     assert_eq!(tracker.wants(&item(ANA, 1)), None);
-    let unnotified = Due { item: item(ANA, 1), event: EventId::from_u128(1), trace: None };
+    let unnotified = Due { item: item(ANA, 1), event: EventId::from_u128(1), trace: None, urgency: Urgency::Personal };
     tracker.loaded(SLOT, Epoch::new(6), vec![BEA], vec![], LATER);
     tracker.loaded(SLOT, EPOCH, vec![ANA], vec![(unnotified, LATER)], LATER);
     assert_eq!(
         (tracker.len(), tracker.wants(&item(ANA, 1)), tracker.wants(&item(BEA, 1))),
         (2, Some(NotificationNeed::Wanted), Some(NotificationNeed::Unneeded))
     );
-    assert!(tracker.due(LATER + 4_999, 10).is_empty(), "sessions attach again");
-    assert_eq!(seqs(&tracker.due(LATER + 5_000, 10)), [1, 2]);
+    assert!(tracker.due(false, LATER + 4_999, 10).is_empty(), "sessions attach again");
+    assert_eq!(seqs(&tracker.due(false, LATER + 5_000, 10)), [1, 2]);
     tracker.close(SLOT);
     assert_eq!((tracker.len(), tracker.wants(&item(ANA, 1))), (0, None));
 }
@@ -120,7 +120,17 @@ fn a_message_seen_during_a_load_needs_no_notification() {
     let mut tracker = PendingNotifications::new(SETTINGS);
     tracker.open(SLOT, EPOCH, STORE, LATER);
     tracker.fact(Fact::Seen(item(ANA, 2)), LATER);
-    let unnotified = |seq| (Due { item: item(ANA, seq), event: EventId::from_u128(seq.into()), trace: None }, LATER);
+    let unnotified = |seq| {
+        (
+            Due {
+                item: item(ANA, seq),
+                event: EventId::from_u128(seq.into()),
+                trace: None,
+                urgency: Urgency::Personal,
+            },
+            LATER,
+        )
+    };
     tracker.loaded(SLOT, EPOCH, vec![ANA], vec![unnotified(2), unnotified(3)], LATER);
     assert_eq!(
         (tracker.wants(&item(ANA, 2)), tracker.wants(&item(ANA, 3))),
@@ -143,7 +153,7 @@ fn items_dropped_at_capacity_are_reloaded_once_there_is_space() {
         (Some(NotificationNeed::Unneeded), Some(NotificationNeed::Unsure)),
         "nobody may take the last one for told"
     );
-    let unnotified = Due { item: item(ANA, 7), event: EventId::from_u128(7), trace: None };
+    let unnotified = Due { item: item(ANA, 7), event: EventId::from_u128(7), trace: None, urgency: Urgency::Personal };
     tracker.loads(SLOT);
     assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(NotificationNeed::Unsure), 0));
     tracker.loaded(SLOT, EPOCH, vec![], vec![(unnotified, LATER)], LATER);
@@ -181,11 +191,29 @@ fn an_item_missed_during_a_load_triggers_another_load() {
 fn an_attempted_item_is_rechecked_early_only_if_its_user_has_a_session() {
     let mut tracker = tracker();
     tracker.fact(message(ANA, 1), LATER);
-    assert_eq!(seqs(&tracker.due(LATER, 10)), [1]);
+    assert_eq!(seqs(&tracker.due(false, LATER, 10)), [1]);
     tracker.attempted(&item(ANA, 1), LATER);
-    assert!(tracker.due(LATER + FINAL_WITHIN_MS, 10).is_empty());
+    assert!(tracker.due(false, LATER + FINAL_WITHIN_MS, 10).is_empty());
     tracker.attached(SLOT, ANA);
     tracker.attempted(&item(ANA, 1), LATER);
-    assert_eq!(seqs(&tracker.due(LATER + FINAL_WITHIN_MS, 10)), [1]);
+    assert_eq!(seqs(&tracker.due(false, LATER + FINAL_WITHIN_MS, 10)), [1]);
     assert_eq!(tracker.len(), 1);
+}
+
+#[test]
+fn a_large_groups_message_replaces_its_last_one_and_waits_longer_for_a_session() {
+    let of = |seq: u64, urgency| {
+        let (item, event) = (item(ANA, seq), EventId::from_u128(seq.into()));
+        Fact::Message { item, event, created_at_ms: LATER, trace: None, urgency }
+    };
+    let mut tracker = tracker();
+    tracker.attached(SLOT, ANA);
+    let (paced, crowd) = (Urgency::Paced, Urgency::Crowd);
+    // The third is a mention, which also comes by its delivery.
+    for fact in [of(1, paced), of(2, crowd), of(3, paced), of(3, Urgency::Personal), of(4, paced), of(5, paced)] {
+        tracker.fact(fact, LATER);
+    }
+    assert_eq!(seqs(&tracker.due(false, LATER + 5_000, 10)), [3]);
+    assert!(tracker.due(true, LATER + 9_999, 10).is_empty());
+    assert_eq!((seqs(&tracker.due(true, LATER + 10_000, 10)), tracker.len()), (vec![2, 5], 3));
 }

@@ -66,3 +66,29 @@ fn the_icon_is_corrected_once_when_a_conversation_that_it_counts_falls() {
         assert!(withdrawn(&mut shown, &[fact]).is_empty() && withdrawn(&mut never_notified, &[fact]).is_empty());
     }
 }
+
+#[test]
+fn messages_that_are_gone_withdraw_only_what_was_sent_and_otherwise_correct_the_icon() {
+    let after = |newest: u64, deleted: &[u64]| {
+        let mut shown = showing(5, 5);
+        shown.add(item(9), Seq::new(8));
+        shown.count(item(3));
+        let target = |seq: &u64| tertulia_wire::Target { id: EventId::from_u128((*seq).into()), seq: Seq::new(*seq) };
+        let (conversation, deleted) = (item(0).conversation, deleted.iter().map(target).collect());
+        shown.gone(vec![GoneMessages { conversation, newest: Seq::new(newest), deleted }]);
+        assert!(shown.due(SEARCH_EVERY_MS as i64, 10).is_empty());
+        Vec::from_iter(shown.due(10 * WAIT_MS, 10).iter().map(|job| job.seq.get()))
+    };
+    assert_eq!([after(3, &[]), after(4, &[]), after(7, &[7]), after(9, &[7, 9])], [vec![], vec![0], vec![0], vec![9]]);
+}
+
+#[test]
+fn a_read_during_a_take_over_corrects_the_icon_once_the_slot_is_loaded() {
+    let Item { slot, user, .. } = item(0);
+    for (stored, jobs) in [(vec![StoredShown { user, unread: None, newest: Seq::ZERO }], 1), (vec![], 0)] {
+        let mut shown = ShownNotifications::new(4);
+        shown.early(read(7));
+        shown.loaded(slot, stored, 0);
+        assert_eq!(shown.due(WAIT_MS, 10).len(), jobs);
+    }
+}

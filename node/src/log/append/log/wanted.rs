@@ -5,6 +5,7 @@ use std::{collections::HashMap, slice};
 use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
+    client::Notify,
     cluster::{Action, Append, Authority, LiveAction, Person, erasure_temp_id},
 };
 
@@ -64,7 +65,8 @@ impl Log {
                 change.people.iter().for_each(|person| wanted.member(person.id));
                 wanted.bans(change.people.iter().flat_map(Person::ids).copied());
             }
-            Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
+            Request::Choose(choice) => wanted.listeners(choice.notify),
+            Request::Block(_) | Request::SkipUnread(_) | Request::Typing(_) | Request::Import(_) => {}
         }
         if let Some(pair) = pair.filter(|pair| self.conversations.get_mut(&pair.conversation_id()).is_none()) {
             lookups.push(Lookup::Pair(ConversationKey { slot, id: pair.conversation_id() }, pair));
@@ -76,6 +78,13 @@ impl Log {
         if let Some(conversation) = self.conversations.get_mut(&key.conversation) {
             conversation.learn(key.user, found);
             self.conversations.reweigh(&key.conversation, Conversation::weight);
+        }
+    }
+
+    pub fn learn_listeners(&mut self, id: ConversationId, may_listen: HashMap<UserId, bool>) {
+        if let Some(conversation) = self.conversations.get_mut(&id) {
+            conversation.may_listen = Some(Box::new(may_listen));
+            self.conversations.reweigh(&id, Conversation::weight);
         }
     }
 
@@ -106,6 +115,12 @@ impl Wanted<'_> {
     fn position(&mut self, seq: Seq) {
         if seq <= self.conversation.last_seq && self.conversation.message_no_at(seq).is_none() {
             self.add(Lookup::Position(PositionKey { slot: self.key.slot, conversation: self.key.id, seq }));
+        }
+    }
+
+    fn listeners(&mut self, notify: Notify) {
+        if matches!(notify, Notify::All | Notify::Unset) && self.conversation.lacks_listeners() {
+            self.add(Lookup::Listeners(self.key));
         }
     }
 
@@ -143,6 +158,15 @@ impl Wanted<'_> {
         }
         if matches!(append.action, Action::DeleteConversation) {
             self.add(Lookup::MembersEver(self.key));
+        }
+        if let Action::Update(change) = &append.action
+            && let Some(notify) = change.get().and_then(|it| it.settings.as_ref()?.notify)
+            && append.authority == Authority::App
+        {
+            self.listeners(notify);
+            if !conversation.is_complete() {
+                self.add(Lookup::Everybody(self.key));
+            }
         }
         if !conversation.is_complete() {
             self.members_of_large_group(append);

@@ -69,6 +69,11 @@ impl CommandContext<'_, '_> {
         self.draft.touch(self.slot, self.owned.epoch);
     }
 
+    /// Whether an event can go to all members without another look-up.
+    pub fn knows_everybody(&self) -> bool {
+        self.conversation.is_complete() || self.details.everybody(self.id).is_some()
+    }
+
     /// The next id of the slot's log.
     pub fn next_id(&mut self) -> EventId {
         self.touch();

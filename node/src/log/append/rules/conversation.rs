@@ -52,6 +52,9 @@ pub struct Conversation {
     pub audience_pace: AudiencePace,
     /// Set for a room.
     pub followers: Option<Box<Followers>>,
+    /// The members who have not chosen less than all messages, each with whether they have chosen at all. `None` until it is
+    /// looked up.
+    pub may_listen: Option<Box<HashMap<UserId, bool>>>,
     /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -120,6 +123,7 @@ impl Conversation {
             last_messages: None,
             audience_pace: AudiencePace::default(),
             followers: None,
+            may_listen: None,
             members: HashMap::new(),
             completeness: Completeness::Complete,
             everybody: None,
@@ -165,6 +169,7 @@ impl Conversation {
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,
             followers: stored.followers.map(|it| Box::new(it.into())),
+            may_listen: None,
             last_messages: None,
             audience_pace: AudiencePace::default(),
             everybody: None,
@@ -175,7 +180,8 @@ impl Conversation {
 
     /// Its size for the cache's bound.
     pub fn weight(&self) -> usize {
-        1 + (self.members.len() + self.follower_count()) / MEMBERS_PER_WEIGHT
+        let listeners = self.may_listen.as_ref().map_or(0, |it| it.len() / 4);
+        1 + (self.members.len() + self.follower_count() + listeners) / MEMBERS_PER_WEIGHT
             + self.settings.len() / SETTINGS_BYTES_PER_WEIGHT
     }
 
@@ -246,6 +252,9 @@ impl Conversation {
         self.everybody = None;
         if let Some(followers) = &mut self.followers {
             followers.all.remove(&user);
+        }
+        if let Some(may_listen) = self.may_listen.as_mut().filter(|_| member.is_none()) {
+            may_listen.remove(&user);
         }
         if member.is_none() && self.is_complete() {
             self.members.remove(&user);

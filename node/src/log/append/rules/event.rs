@@ -49,10 +49,7 @@ pub fn decide(context: &mut CommandContext<'_, '_>, append: &Append, payload_has
             }
             let target = append.thread().map(|first| thread(context, append, first)).transpose()?;
             let audience = if append.mentions_all() && !is_shadowed { DeliverTo::Everybody } else { DeliverTo::Usual };
-            if audience == DeliverTo::Everybody
-                && !context.conversation.is_complete()
-                && context.details.everybody(context.id).is_none()
-            {
+            if audience == DeliverTo::Everybody && !context.knows_everybody() {
                 return Ok(Decision::Later);
             }
             NewEvent { kind: EventKind::Message, body: body.clone(), target, changing: Vec::new(), audience }

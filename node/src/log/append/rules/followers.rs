@@ -20,7 +20,7 @@ use super::{
     commit::{DeliverTo, by_server, commit},
     context::{CommandContext, Decision, Due},
     conversation::{Conversation, Kind, Member},
-    group,
+    group, listeners,
     rights::APP,
     update,
 };
@@ -238,7 +238,9 @@ pub fn stop(context: &mut CommandContext<'_, '_>, user: UserId) {
 /// Mailboxes and clients learn a group's size only from an event.
 fn become_large(context: &mut CommandContext<'_, '_>) {
     context.conversation.become_large();
-    let body = GroupBody { became_large: true, ..update::without_settings(context.conversation, "large") };
+    listeners::keep_notifying(context.conversation, context.conversation.last_seq.next());
+    let notify = listeners::of_newcomers(context.conversation);
+    let body = GroupBody { became_large: true, notify, ..update::without_settings(context.conversation, "large") };
     context.draft.conversation(context.conversation.written(context.id));
     let append = by_server(context, "large", Action::Update(Open::default()));
     commit(context, &append, 0, group::change(EventKind::Updated, &body, Vec::new(), DeliverTo::Everybody));

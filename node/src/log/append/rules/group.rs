@@ -15,7 +15,7 @@ use super::{
     commit::{DeliverTo, NewEvent, commit},
     context::{CommandContext, Decision},
     conversation::{Kind, Member},
-    encryption,
+    encryption, listeners,
     new_owner::{self, NewOwner},
     past,
     rights::{APP, Act},
@@ -199,6 +199,7 @@ fn join(context: &mut CommandContext<'_, '_>, kind: EventKind, mut body: GroupBo
         body.became_large = true;
         audience = DeliverTo::Everybody;
     }
+    listeners::join(context, kind, &mut body);
     let joining = body.members.iter().map(|it| Recipient { user: it.user, membership: Membership::Joins }).collect();
     change(kind, &body, joining, audience)
 }

@@ -15,7 +15,7 @@ use super::{
     context::{CommandContext, Decision},
     conversation::Member,
     group::{change, write},
-    past,
+    listeners, past,
     standing::stamp,
 };
 use crate::store::{MemberPast, entry::staying};
@@ -115,7 +115,9 @@ fn replace(
         replacement: Some(replacement),
         ..GroupBody::default()
     };
-    let joined = GroupBody { settings_seq: context.conversation.settings.get().map(|it| it.seq), ..body(into, role) };
+    let settings_seq = context.conversation.settings.get().map(|it| it.seq);
+    let joined = GroupBody { settings_seq, notify: listeners::of_newcomers(context.conversation), ..body(into, role) };
+    context.conversation.may_listen = None;
     let joined = change(EventKind::Joined, &joined, vec![joins(into)], DeliverTo::Usual);
     commit(context, &Append { temp_id: format!("{}+", append.temp_id), ..append.clone() }, payload_hash, joined);
     part(context, from, gone);

@@ -17,6 +17,7 @@ mod expiry;
 pub mod followers;
 mod group;
 mod hand_over;
+pub mod listeners;
 pub mod live;
 mod new_owner;
 mod past;

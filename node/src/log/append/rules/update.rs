@@ -15,7 +15,7 @@ use super::{
     direct, encryption,
     event::target,
     expiry::{self, Cause},
-    followers, group, record,
+    followers, group, listeners, record,
     rights::{APP, Act},
     rooms, teams,
 };
@@ -39,6 +39,12 @@ pub fn decide(
         None => SettingsChange::default(),
     };
     let new_settings = checked(context, append, new_settings)?;
+    let notify = new_settings.notify.filter(|new| *new != context.conversation.settings.value().notify);
+    if let Some(notify) = notify
+        && !(listeners::allow_default(context.conversation, notify)? && context.knows_everybody())
+    {
+        return Ok(Decision::Later);
+    }
     let opens = direct::open(context, append);
     let mut before = context.conversation.settings.value();
     // A message that has expired is no longer pinned. A client may not know that, and unpin it.
@@ -56,7 +62,7 @@ pub fn decide(
     change_invitations(context, append, change, &mut settings.invitations)?;
     changed.extend((settings.pinned != before.pinned).then_some("pinned"));
     changed.extend((settings.invitations != before.invitations).then_some("invitations"));
-    let mut body = GroupBody::default();
+    let mut body = GroupBody { notify, ..GroupBody::default() };
     if let (Some(new), Kind::Group { name, .. }) = (&change.name, &mut context.conversation.kind)
         && new != name
     {
@@ -78,7 +84,9 @@ pub fn decide(
     if has_new_rules {
         expiry::note(context, Cause::NewRules);
     }
-    Ok(commit(context, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), DeliverTo::Usual)))
+    // Each member's inbox row has a copy of the default.
+    let audience = if notify.is_some() { DeliverTo::Everybody } else { DeliverTo::Usual };
+    Ok(commit(context, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), audience)))
 }
 
 /// The body of the next event, which changes `what` and no setting. Like every update, it carries the settings.

@@ -1,16 +1,12 @@
 //! What a shipped app asks for: providers, texts, events, withdrawals, and the reason for each outcome.
 
-use std::{
-    assert_matches,
-    sync::atomic::{AtomicU64, Ordering},
-    time::UNIX_EPOCH,
-};
+use std::{assert_matches, time::UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{Login, Member, apns::FakeApns, eventually, expo::FakeExpo};
 
-use super::stage::{AT_ONCE, Stage};
-use crate::messaging::cache::{API_KEY, API_KEY_HASH};
+use super::stage::{AT_ONCE, Stage, temp_id};
+use crate::messaging::cache::API_KEY_HASH;
 
 const REGISTER: &str = "/v1/devices/register";
 const QUIET: &str = "/v1/notifications/quiet-hours";
@@ -31,32 +27,16 @@ struct Reader<'a> {
     group: String,
 }
 
-fn temp_id() -> String {
-    static NEXT: AtomicU64 = AtomicU64::new(0);
-    format!("t{}", NEXT.fetch_add(1, Ordering::Relaxed))
-}
-
 fn iphone(token: &str, mut options: Value) -> Value {
     (options["token"], options["platform"], options["app_version"]) = (json!(token), json!("ios"), json!("1"));
     options
 }
 
 impl Scene {
-    async fn ask(&self, token: &str, method: &str, path: &str, body: Value) -> Value {
-        let body = (!body.is_null()).then(|| body.to_string());
-        let answer = eventually(path, async || {
-            let answer = self.stage.cluster.ask_as(token, Member::Router(1), method, path, body.as_deref()).await;
-            answer.ok().filter(|it| it.status != 503)
-        })
-        .await;
-        assert!(answer.status < 300, "{method} {path}: {}", answer.body);
-        serde_json::from_str(&answer.body).unwrap_or_default()
-    }
-
     async fn reader(&self, id: &'static str) -> Reader<'_> {
         let login = self.stage.cluster.login(&format!("id:{id}")).await;
         let group = json!({ "temp_id": temp_id(), "name": "Café", "user_ids": [id] });
-        let created = self.ask(&self.ana.token, "POST", "/v1/conversations", group).await;
+        let created = self.stage.ask(&self.ana.token, "POST", "/v1/conversations", group).await;
         let group = format!("/v1/conversations/{}", created["message"]["conversation_id"].as_str().unwrap());
         Reader { scene: self, id, login, group }
     }
@@ -69,17 +49,16 @@ impl Scene {
 
 impl Reader<'_> {
     async fn ask(&self, method: &str, path: &str, body: Value) -> Value {
-        self.scene.ask(&self.login.token, method, path, body).await
+        self.scene.stage.ask(&self.login.token, method, path, body).await
     }
 
     async fn gets(&self, content: &str) -> Value {
         let (path, body) = (format!("{}/messages", self.group), json!({ "temp_id": temp_id(), "content": content }));
-        self.scene.ask(&self.scene.ana.token, "POST", &path, body).await["message"].take()
+        self.scene.stage.ask(&self.scene.ana.token, "POST", &path, body).await["message"].take()
     }
 
     async fn loses(&self, message: &Value) {
-        let path = format!("{}/messages/{}?temp_id={}", self.group, message["id"].as_str().unwrap(), temp_id());
-        self.scene.ask(&self.scene.ana.token, "DELETE", &path, Value::Null).await;
+        self.scene.stage.delete(&self.scene.ana, message).await;
     }
 
     async fn reads(&self, message: &Value) {
@@ -87,9 +66,7 @@ impl Reader<'_> {
     }
 
     async fn set(&self, settings: Value) {
-        let change = json!({ "temp_id": temp_id(), "change": { "settings": settings } });
-        let path = self.group.replace("/v1/", "/v1/app/") + "/settings";
-        self.scene.ask(API_KEY, "PATCH", &path, change).await;
+        self.scene.stage.set(&self.group, settings).await;
     }
 
     /// Whether `tertuliactl push COMMAND` succeeds, and what it prints.

@@ -1,12 +1,20 @@
 //! A cluster whose workers send to a fake FCM.
 
-use std::{assert_matches, time::Duration};
+use std::{
+    assert_matches,
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
 
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_test_support::{Builder, Client, Cluster, FakeFcm, Login, Member, eventually_within, fcm::Sent};
+use tertulia_test_support::{
+    Builder, Client, Cluster, FakeFcm, Login, Member, SLOTS_RETURN, eventually_within, fcm::Sent,
+};
 use tertulia_wire::client::{Command, Mark, Reply};
 use tokio::time::sleep;
+
+use crate::messaging::cache::API_KEY;
 
 /// The time that a session has to acknowledge a message before a notification is sent. It suits a loaded machine.
 pub const PUSH_AFTER: Duration = Duration::from_secs(2);
@@ -39,6 +47,51 @@ impl Stage {
         let answer = self.cluster.ask_as(&login.token, router, method, path, body.as_deref()).await.unwrap();
         let json = if answer.body.is_empty() { Value::Null } else { answer.json() };
         (answer.status, json)
+    }
+
+    /// Makes a request that must succeed, and repeats it while its slot has no owner.
+    pub async fn ask(&self, token: &str, method: &str, path: &str, body: Value) -> Value {
+        let body = (!body.is_null()).then(|| body.to_string());
+        let answer = eventually_within(path, SLOTS_RETURN, async || {
+            let answer = self.cluster.ask_as(token, Member::Router(1), method, path, body.as_deref()).await;
+            answer.ok().filter(|it| it.status != 503)
+        })
+        .await;
+        assert!(answer.status < 300, "{method} {path}: {}", answer.body);
+        serde_json::from_str(&answer.body).unwrap_or_default()
+    }
+
+    /// Returns the group's path.
+    pub async fn group(&self, owner: &Login, with: &[&Login]) -> String {
+        let user_ids = Vec::from_iter(with.iter().map(|login| login.user));
+        let group = json!({ "temp_id": temp_id(), "name": "us", "user_ids": user_ids });
+        path_of(&self.ask(&owner.token, "POST", "/v1/conversations", group).await["message"])
+    }
+
+    /// Sends a message to a conversation's or a user's path, and returns its event.
+    pub async fn say(&self, sender: &Login, path: &str, mut fields: Value) -> Value {
+        (fields["temp_id"], fields["content"]) = (json!(temp_id()), json!("hello"));
+        self.ask(&sender.token, "POST", &format!("{path}/messages"), fields).await["message"].take()
+    }
+
+    pub async fn delete(&self, sender: &Login, message: &Value) -> Value {
+        let path = format!("{}/messages/{}?temp_id={}", path_of(message), message["id"].as_str().unwrap(), temp_id());
+        self.ask(&sender.token, "DELETE", &path, Value::Null).await["message"].take()
+    }
+
+    /// Changes the user's own state of a conversation, and returns it.
+    pub async fn keep(&self, login: &Login, path: &str, change: Value) -> Value {
+        self.ask(&login.token, "PATCH", &format!("{path}/kept"), json!({ "change": change })).await["kept"].take()
+    }
+
+    /// Changes settings as the back end, and returns the event.
+    pub async fn set(&self, path: &str, settings: Value) -> Value {
+        let change = json!({ "temp_id": temp_id(), "change": { "settings": settings } });
+        self.ask(API_KEY, "PATCH", &(path.replace("/v1/", "/v1/app/") + "/settings"), change).await["message"].take()
+    }
+
+    pub async fn badge(&self, login: &Login) -> u64 {
+        self.ask(&login.token, "GET", "/v1/badge", Value::Null).await["count"].as_u64().unwrap()
     }
 
     pub async fn register(&self, login: &Login, token: &str, platform: &str) {
@@ -86,6 +139,16 @@ impl Stage {
     pub fn no_violations(&self) {
         assert_eq!(self.fcm.refusals(), Vec::<String>::new(), "FCM would call these invalid");
     }
+}
+
+pub fn temp_id() -> String {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    format!("t{}", NEXT.fetch_add(1, Ordering::Relaxed))
+}
+
+/// The path of an event's conversation.
+pub fn path_of(event: &Value) -> String {
+    format!("/v1/conversations/{}", event["conversation_id"].as_str().unwrap())
 }
 
 /// Which event was shown on which device, each time.

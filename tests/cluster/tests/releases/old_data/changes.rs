@@ -5,6 +5,7 @@ use serde_json::Value;
 /// Changes recorded responses into today's. It can be repeated.
 pub(super) fn apply(recorded: &mut Value) {
     walk(recorded, &mut hide_forwarded_author, None);
+    walk(recorded, &mut drop_unread_total, None);
     // A report's evidence has the receipts as they are stored.
     walk(recorded, &mut name_receipts_sources, Some("open_reports"));
 }
@@ -24,6 +25,13 @@ fn walk(value: &mut Value, change: &mut impl FnMut(&mut Value), except: Option<&
 fn hide_forwarded_author(event: &mut Value) {
     if event["forwarded_from"].is_object() {
         event["forwarded_from"]["sender_id"] = event["sender_id"].clone();
+    }
+}
+
+/// It no longer counts deleted messages. Each row's `unread` and the badge are still compared.
+fn drop_unread_total(list: &mut Value) {
+    if let Some(fields) = list.as_object_mut() {
+        fields.remove("unread_total");
     }
 }
 

@@ -43,13 +43,14 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
-    Processes::Findings, Processes::Facts, Processes::Routers, Rooms::*, Grant, CreateMemorySecret";
+    Processes::Findings, Processes::Facts, Processes::Routers, Notify::Choose, Rooms::*, Grant, CreateMemorySecret";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Rooms::RulesFor, Rooms::Follow, WhoAdds, Strangers, \
-    Personal::Conversations, Processes::Report, Processes::Check, Processes::Describe, Processes::Monitor";
+    Personal::Conversations, Processes::Report, Processes::Check, Processes::Describe, Processes::Monitor, Notify::Bulletin";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
     List::Labels, Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
-    Processes::Facts";
+    Processes::Facts, \
+    Notify::SkipUnread";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
     Personal::Erasures, Personal::StartMerge, Notify::Explain, Found, Processes::Check, Processes::CheckLocation, \

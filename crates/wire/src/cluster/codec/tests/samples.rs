@@ -285,6 +285,7 @@ pub fn calls() -> Vec<Call> {
             preferences: Default::default(),
         }),
         Call::CheckUnread(UnreadCheck {
+            mentioned: false,
             user: UserId::from_u128(1),
             conversation: ConversationId::from_u128(2),
             seq: Seq::new(3),
