@@ -109,7 +109,7 @@ async fn perform(
 }
 
 /// Half are Android phones. The options are those of the React Native kit.
-async fn register_devices(users: &[SignedIn], router: SocketAddr) -> anyhow::Result<()> {
+pub async fn register_devices(users: &[SignedIn], router: SocketAddr) -> anyhow::Result<()> {
     let http = reqwest::Client::builder().no_proxy().build()?;
     let register = async |(user, signed_in): (usize, &SignedIn)| {
         let device = json!({

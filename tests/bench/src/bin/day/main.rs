@@ -15,6 +15,7 @@ mod replay;
 mod report;
 mod run;
 mod tally;
+mod town;
 mod xmpp;
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
@@ -63,6 +64,8 @@ struct Options {
 enum Task {
     /// Creates the users, their conversations and their devices. Rate limits must be off.
     Fill,
+    /// Adds a group of so many members, who never connect. Rate limits must be off.
+    FillTown { members: usize },
     /// Prints who has a conversation with whom, as a pair of numbers on each line, the oldest first.
     Pairs,
     /// Runs the mix on a cluster that was filled.
@@ -100,6 +103,9 @@ struct Run {
     /// After the mix, measures an idle cluster, and what each action alone adds to that.
     #[arg(long)]
     each_action: bool,
+    /// During the mix, also write a message a second to the group of `fill-town`.
+    #[arg(long)]
+    with_town: bool,
     /// Also write the result as JSON here.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -139,6 +145,7 @@ async fn run(
                 filled??;
             }
         }
+        (Task::FillTown { members }, _) => town::fill(routers[0], members).await?,
         (Task::Pairs, _) => population(0).pairs().for_each(|(one, other)| println!("{one}\t{other}")),
         (Task::Replay { token }, _) => replay::replay(routers[0], token).await?,
         (Task::Delay { listen, postgres, delay_ms }, _) => {
@@ -146,7 +153,7 @@ async fn run(
         }
         (Task::Run(run), Some(group)) => director::serve(population(group), client, &routers, &run).await?,
         (Task::Run(run), None) => {
-            let report = run::run(client, users, groups, &run)?;
+            let report = run::run(client, (users, groups), routers[0], &run)?;
             if let Some(path) = &run.json {
                 let json = serde_json::to_string_pretty(&report)? + "\n";
                 std::fs::write(path, json).with_context(|| format!("cannot write {}", path.display()))?;

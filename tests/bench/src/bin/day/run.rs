@@ -1,6 +1,7 @@
 //! The steps of a run, and what is measured around each.
 
 use std::{
+    net::SocketAddr,
     process::{Command, Stdio},
     thread::sleep,
     time::{Duration, Instant},
@@ -17,12 +18,13 @@ use crate::{
     mix::Load,
     report::{Cpu, Memory, Rate, Report, Restart},
     tally::{Counts, now_ms},
+    town,
 };
 
 /// Writes and notifications lag by up to so many seconds, so each load runs for that long before it is measured.
 const LEAD_IN_S: u64 = 5;
 
-pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Result<Report> {
+pub fn run(client: ClientKind, (users, groups): (u32, u32), router: SocketAddr, run: &Run) -> anyhow::Result<Report> {
     let (processes, count) = (Processes::find(&run.data)?, groups);
     let before = resident_kib(&processes)?;
     let mut groups = Groups::start(count)?;
@@ -52,6 +54,7 @@ pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Re
         groups.ask::<()>(&play(warm_up))?;
         let mut counts = Counts { faults: take_counts(&mut groups)?.faults, ..Counts::default() };
         let (began_ms, before) = (now_ms(), processes.cpu()?);
+        let town = run.with_town.then(|| std::thread::spawn(move || town::chat(router, load.seconds)));
         groups.ask::<()>(&play(load.seconds))?;
         let used = less(&less(&processes.cpu()?, &before), idle);
         sleep(NOTIFIED_WITHIN);
@@ -61,6 +64,9 @@ pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Re
             processes.memory_kib()?.into_iter().find_map(|(name, kib)| kib.filter(|_| name == "postgres"));
         let measured = Rate::new(load, counts, (&used, postgres_kib.unwrap_or(0)), (&notifications, began_ms));
         print!("{measured}");
+        if let Some(town) = town {
+            town::report(&town.join().expect("the thread does not panic")?, &notifications)?;
+        }
         report.rates.push(measured);
         Ok(used)
     };
