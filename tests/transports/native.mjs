@@ -133,8 +133,9 @@ const COMMANDS = {
       return { type, state, reason, temp_id: data.temp_id, content: data.content };
     }),
   list: async () =>
-    client.list().map(({ id, kind, name, peerId, unread, exists, isMember }) => {
-      return { conversation_id: id, kind, name, peer_id: peerId, unread, exists, is_member: isMember };
+    client.list().map(({ id, kind, name, peerId, unread, unreadVisible, exists, isMember }) => {
+      const counts = { unread, unread_visible: unreadVisible };
+      return { conversation_id: id, kind, name, peer_id: peerId, ...counts, exists, is_member: isMember };
     }),
   status: async () => ({
     state: client.state,

@@ -259,7 +259,7 @@ impl Window {
     /// Appends a page that was requested with `after_seq` at the window's end, or the newest page if the window is
     /// empty.
     pub fn take_page(&mut self, page: HistoryPage, user: UserId, changes: &mut Vec<Change>) {
-        let HistoryPage { events, last_seq, .. } = page;
+        let HistoryPage { events, last_seq, has_more, .. } = page;
         self.knows_of(last_seq);
         let events: Vec<Event> = events.into_iter().filter(|event| event.seq > self.end()).collect();
         if std::mem::take(&mut self.is_newly_cleared) && events.is_empty() {
@@ -270,6 +270,7 @@ impl Window {
             self.newest = self.end().max(self.newest_aside());
             return;
         };
+        let begins_history = if self.is_empty() { !has_more } else { first.seq > self.last.next() };
         if first.seq > self.last.next() {
             self.drop_window(changes);
         }
@@ -284,6 +285,10 @@ impl Window {
             as_of: Some(last_seq),
             place: WindowEnd::After,
         }));
+        if begins_history && self.has_older() {
+            self.joined = self.first;
+            changes.push(Change::BeginsAt { conversation: self.conversation, seq: self.first });
+        }
         self.append_aside(user, changes);
     }
 

@@ -1,10 +1,10 @@
 //! Unread mentions and the badge. They are counted from the stored messages. If some unread messages are not on this
 //! device, the count starts from the server's last preview and adds the messages after it.
 //!
-//! Retention sends no event, and the device keeps its copies. So that preview and the conversation's
-//! `retention_messages` each limit the count.
+//! Retention sends no event, and the device keeps its copies. So that preview, the conversation's
+//! `retention_messages` and the start of its history each limit the count.
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OptionalExtension};
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::client::ConversationRow;
@@ -28,6 +28,8 @@ const DELETED_LATER: &str = "SELECT count(*) FROM messages d \
     WHERE d.conversation_id = ?1 AND d.seq > ?3 AND d.kind = 3 AND d.target_seq > ?2 AND d.target_seq <= ?3 \
         AND NOT EXISTS (SELECT 1 FROM messages m WHERE m.conversation_id = ?1 AND m.seq = d.target_seq \
             AND (m.silent OR m.sender_id = ?4 OR ?5 AND m.sender_id IN blocks))";
+const BEFORE_WINDOW: &str =
+    "SELECT message_no - (kind = 1 AND NOT silent) FROM messages WHERE conversation_id = ?1 AND seq = ?2";
 const UNREAD: &str = "WHERE c.listed = 1 AND c.left_seq IS NULL AND c.last_message_no > c.read_message_no";
 
 /// Counts of the unread messages after `read_seq`, up to `last_seq`.
@@ -140,7 +142,16 @@ impl Reads<'_> {
         let keeps = u64::from(it.settings.retention_messages);
         let has_rule = keeps > 0 && it.settings.seq >= Seq::from(told_settings);
         let by_rule = has_rule.then(|| Limit { message_no: newest_no.saturating_sub(keeps), left: 0 });
-        let limits = [by_preview, by_rule].into_iter().flatten().map(|limit| limit.left + left_after(limit.message_no));
+        let mut by_start = None;
+        if it.first_seq > read_seq.next() && it.first_seq <= it.joined_seq {
+            let mut before = self.connection.prepare_cached(BEFORE_WINDOW)?;
+            let before = before.query_row((id, count(it.first_seq)), |row| row.get(0)).optional()?;
+            by_start = before.map(|Count(message_no)| Limit { message_no, left: 0 });
+        }
+        let limits = [by_preview, by_rule, by_start]
+            .into_iter()
+            .flatten()
+            .map(|limit| limit.left + left_after(limit.message_no));
         let not_deleted = it.unread.saturating_sub(counted.gone.max(gone.len() as u64));
         let visible = limits.fold(not_deleted, u64::min);
         if visible < not_deleted {

@@ -13,6 +13,8 @@ export class Blocks {
     digest: number;
     /** What cannot be read comes with the next connection. */
     restore(): Promise<void>;
+    /** Returns a function that gives the present `digest`, or -1 once the list has changed, even if it has changed back. */
+    watch(): () => number;
     has(userId: string | number): boolean;
     apply(change: BlockChange): void;
     /**

@@ -33,9 +33,7 @@ export type InboxParts = {
      * returns whether it fits what is known: else that is of another life
      */
     row: (row: Row, blocks?: number) => boolean;
-    blocks?: {
-        digest: number;
-    } | undefined;
+    blocks?: Pick<import("./blocks.js").Blocks, "watch"> | undefined;
     wantsPreviews?: (() => boolean) | undefined;
     /**
      * runs before a sync from the beginning

@@ -12,12 +12,12 @@ export function outlasts({ lastSeq, message }: Summary, { joined_seq, left_seq, 
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
 /**
- * Corrects a group's summary for a block or its end, as far as the held messages allow.
+ * Marks a group's summary as outdated, and corrects it for a block or its end as far as the held messages allow.
  * @param {Conversation} conversation
  * @param {string} me
- * @param {import("../client/blocks.js").BlockChange} change
+ * @param {import("../client/blocks.js").BlockChange} [change] absent if several may have changed
  */
-export function applyBlock({ summary, log }: Conversation, me: string, { user_id: userId, blocked }: import("../client/blocks.js").BlockChange): void;
+export function applyBlock({ summary, log }: Conversation, me: string, change?: import("../client/blocks.js").BlockChange): void;
 /**
  * Whether the counts need a new preview. The block list has changed since the last, or a message that is not held was
  * deleted, and may have been a mention or by a blocked user.

@@ -54,6 +54,13 @@ export class Blocks {
     this.#changed(change);
   }
 
+  /** Returns a function that gives the present `digest`, or -1 once the list has changed, even if it has changed back. */
+  watch() {
+    const { digest } = this;
+    const blocked = this.#blocked;
+    return () => (this.#blocked === blocked ? digest : -1);
+  }
+
   has(/** @type {string | number} */ userId) {
     return this.#blocked.has(userText(userId));
   }
@@ -64,7 +71,6 @@ export class Blocks {
     if (this.#loads > 0 && blocked === this.#blocked.has(userId)) {
       // It undoes a change that this client has missed, and which the latest previews may reflect.
       this.#blocked = new Set(all);
-      this.digest += 1;
       this.#changed();
     }
     this.#replace(new Set(blocked ? [...all, userId] : all.filter((it) => it !== userId)), change);

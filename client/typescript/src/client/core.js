@@ -153,7 +153,7 @@ export class Core {
       changed: (change) => {
         this.rooms?.blocksChanged();
         for (const it of conversations.all) {
-          if (!change || !it.isGroup || !it.summary || it.unread === 0) continue;
+          if (!it.isGroup || !it.summary || it.unread === 0) continue;
           applyBlock(it, me, change);
           this.cache?.touch(it.id);
         }

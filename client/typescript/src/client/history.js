@@ -228,7 +228,10 @@ export class History {
     if (conversation.log !== log) return;
     const firstSeq = page.events[0]?.seq ?? 0;
     // Later events only: one was away and is back, and what lies between cannot be read.
-    if (range.after_seq !== undefined && firstSeq > log.lastSeq + 1) conversation.beginAt(firstSeq);
+    if (range.after_seq !== undefined && firstSeq > log.lastSeq + 1) {
+      conversation.beginAt(firstSeq);
+      conversation.beginsAtSeq = firstSeq;
+    }
     if (range.after_seq === undefined && !page.has_more) conversation.beginsAtSeq = firstSeq || (range.before_seq ?? 1);
     const isFirst = log.last === null;
     const fresh = conversation.log.addPage(page);

@@ -10,7 +10,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @typedef {object} InboxParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {(row: Row, blocks?: number) => boolean} row returns whether it fits what is known: else that is of another life
- * @property {{ digest: number }} [blocks]
+ * @property {Pick<import("./blocks.js").Blocks, "watch">} [blocks]
  * @property {() => boolean} [wantsPreviews]
  * @property {() => Promise<void>} [first] runs before a sync from the beginning
  * @property {() => void} reset forget all rows
@@ -122,9 +122,9 @@ export class Inbox {
     if (this.#rev === 0 && !this.isComplete) await this.#parts.first?.();
     for (let more = true; more; ) {
       const query = { rev: this.#rev, limit: this.#size.of(PAGE), ...(this.#parts.wantsPreviews?.() && { previews: true }) };
-      const blocks = this.#parts.blocks?.digest;
+      const blocks = this.#parts.blocks?.watch();
       const page = await patiently(() => this.#size.request("sync", query));
-      const fits = !page.reset && page.conversations.every((/** @type {Row} */ row) => this.#parts.row(row, blocks));
+      const fits = !page.reset && page.conversations.every((/** @type {Row} */ row) => this.#parts.row(row, blocks?.()));
       if (page.reset && query.rev === 0) throw new Error("the server refuses to sync from 0");
       if (!fits) {
         this.#parts.reset();

@@ -111,10 +111,12 @@ export class Previews {
       this.#recountTimer = undefined;
       this.#isRecounting = true;
       let isAnswered = true;
-      for (const ids = this.#inDoubt().map((it) => it.id); isAnswered && ids.length > 0;) {
+      const inDoubt = this.#inDoubt();
+      for (const ids = inDoubt.map((it) => it.id); isAnswered && ids.length > 0;) {
         isAnswered = Boolean(await this.#fetch({ conversation_ids: ids.splice(0, this.#size.of(PAGE)) }));
       }
       this.#isRecounting = false;
+      void this.#core.history.preview(inDoubt);
       if (isAnswered) this.recount(attempt + 1);
     }, pauseMs);
   }
@@ -143,12 +145,12 @@ export class Previews {
   /** @returns {Promise<{ conversations: Row[], has_more: boolean } | undefined>} */
   async #fetch(/** @type {object} */ query) {
     const { blocks, inbox, intake, screen } = this.#core;
-    const { digest } = blocks;
+    const digest = blocks.watch();
     try {
       const page = await patiently(() => this.#size.request("conversation:previews", query));
       // A row that contradicts the client's events means that the server was restored from a backup. `sync` handles
       // that.
-      if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row, digest))) void inbox.sync();
+      if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row, digest()))) void inbox.sync();
       screen.update();
       this.#core.changed();
       return page;

@@ -59,13 +59,16 @@ export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, 
 }
 
 /**
- * Corrects a group's summary for a block or its end, as far as the held messages allow.
+ * Marks a group's summary as outdated, and corrects it for a block or its end as far as the held messages allow.
  * @param {Conversation} conversation
  * @param {string} me
- * @param {import("../client/blocks.js").BlockChange} change
+ * @param {import("../client/blocks.js").BlockChange} [change] absent if several may have changed
  */
-export function applyBlock({ summary, log }, me, { user_id: userId, blocked }) {
+export function applyBlock({ summary, log }, me, change) {
   if (!summary) return;
+  summary.blocks = -1;
+  if (!change) return;
+  const { user_id: userId, blocked } = change;
   const { readSeq, lastSeq, message } = summary;
   const theirs = [...log.events, ...(message && !log.find(message.id) ? [message] : [])]
     .filter((it) => it.sender_id === userId && isCounted(it) && it.deleted_at_ms === undefined)
@@ -73,7 +76,6 @@ export function applyBlock({ summary, log }, me, { user_id: userId, blocked }) {
   const sign = blocked ? 1 : -1;
   summary.gone += sign * theirs.length;
   summary.mentions -= sign * theirs.filter((it) => mentionsUser(it, me)).length;
-  summary.blocks = -1;
 }
 
 /**
@@ -137,13 +139,16 @@ export function unreadCounts(conversation, me) {
     mentions += Math.max(0, base.mentions - mentioning(readSince).length);
   }
 
-  // Retention sends no event, and the device keeps its copies. The preview and the rule each limit what can be left.
+  // Retention sends no event, and the device keeps its copies. The preview, the rule and the history's start each limit
+  // what can be left.
   const leftAfter = (/** @type {number} */ no) => newestNo - no - goneOf(held.filter((it) => it.message_no > no));
   const keeps = conversation.hasStaleSettings ? 0 : conversation.settings.retention_messages;
   const byRule = keeps ? leftAfter(newestNo - keeps) : Infinity;
   const previewed = conversation.haveBlocksChanged ? undefined : summary?.visible;
   const byPreview = (previewed ?? Infinity) + leftAfter(summary?.lastNo ?? newestNo);
-  const visible = Math.max(0, Math.min(unread - gone, byRule, byPreview));
+  const [first] = log.events;
+  const byStart = first && !conversation.hasOlder ? leftAfter(first.message_no - Number(isCounted(first))) : Infinity;
+  const visible = Math.max(0, Math.min(unread - gone, byRule, byPreview, byStart));
   if (visible < unread - gone) mentions -= mentioning(later).filter((it) => leftAfter(it.message_no) >= visible).length;
   return { visible, mentions: Math.max(0, Math.min(visible, mentions)) };
 }

@@ -231,14 +231,32 @@ impl<'a> Life<'a> {
             if shown.iter().all(|it| *it == json!(model)) && icon <= model[1] {
                 return;
             }
-            let (seed, steps) = (self.seed, self.steps.join("\n"));
-            let shown = json!(shown);
-            assert!(
-                Instant::now() < give_up,
-                "seed {seed}: {model:?}, but server, desktop, tablet {shown}, icon {icon}\n{steps}"
-            );
+            if Instant::now() > give_up {
+                let (details, steps) = (self.details(&list, are_open).await, self.steps.join("\n"));
+                panic!(
+                    "seed {}: {model:?}, but server and apps {}, icon {icon}\n{details}{steps}",
+                    self.seed,
+                    json!(shown)
+                );
+            }
             sleep(Duration::from_millis(500)).await;
         }
+    }
+
+    /// Each conversation's unread messages, by the model, the server, the desktop and the tablet.
+    async fn details(&mut self, list: &Value, are_open: bool) -> String {
+        let (desktop, mut lines) = (self.desktop.call("list", json!({})).await, String::new());
+        for (number, chat) in self.chats.iter().enumerate() {
+            let id = chat.path.rsplit('/').next().unwrap();
+            let row = |rows: &Value| rows.as_array()?.iter().find(|it| it["conversation_id"] == id).cloned();
+            let server = row(&list["conversations"]).map(|it| it["preview"]["unread_visible"].clone());
+            let tablet = are_open.then(|| self.tablet.client.conversation(id.parse().unwrap()).unwrap()).flatten();
+            let desktop = row(&desktop).map(|it| it["unread_visible"].clone());
+            let counts =
+                json!([chat.count(self.blocked)[0], server, desktop, tablet.as_ref().map(|it| it.unread_visible)]);
+            lines += &format!("chat {number} has {counts}\n");
+        }
+        lines
     }
 
     /// Sends a message that must notify, and compares the notification's number.
