@@ -160,7 +160,7 @@ fn reason(outcome: &str) -> &'static str {
         "not_visible" => "the user can no longer read the message",
         "unreadable" => "the message could not be decoded",
         "silent" => "the back end sent the message as silent",
-        "large_group" => "a large group notifies only of mentions",
+        "large_group" => "a large group notifies of one ordinary message a minute, and this was not it",
         "push_off" => "push.enabled or queue.enabled is false",
         "waiting" => "it waits for a session to acknowledge it, or for a worker",
         "over_budget" => "the device has had its silent pushes for this hour",

@@ -107,8 +107,11 @@ pub(super) async fn notification(
     let may_be_unknown = shared.notify.is_on() && (revived || facts.last_seq < seq);
     match shared.notify.wants(Item { slot, user, conversation, seq }).await {
         Some(NotificationNeed::Wanted) => {}
-        Some(NotificationNeed::Unneeded) if !may_be_unknown => return unneeded(Unneeded::Seen),
-        Some(NotificationNeed::Unneeded | NotificationNeed::Unsure) => {
+        Some(NotificationNeed::Replaced) if !mentioned && !revived => return unneeded(Unneeded::Seen),
+        Some(NotificationNeed::Unneeded | NotificationNeed::Replaced) if !may_be_unknown => {
+            return unneeded(Unneeded::Seen);
+        }
+        Some(NotificationNeed::Unneeded | NotificationNeed::Replaced | NotificationNeed::Unsure) => {
             if is_acknowledged(&shared, &read).await? {
                 return unneeded(Unneeded::Seen);
             }

@@ -216,8 +216,8 @@ impl UserCall {
                 "large_group"
             } else if marks.delivered_seq.max(marks.read_seq) >= seq {
                 "seen"
-            } else if shared.notify.wants(Item { slot, user, conversation, seq }).await
-                == Some(NotificationNeed::Unneeded)
+            } else if let Some(NotificationNeed::Unneeded | NotificationNeed::Replaced) =
+                shared.notify.wants(Item { slot, user, conversation, seq }).await
             {
                 "unknown"
             } else {

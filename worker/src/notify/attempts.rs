@@ -9,9 +9,11 @@ use tertulia_wire::cluster::{PushAttempt, PushSubject, call};
 use tokio::time::Instant;
 
 use super::Notifier;
-use crate::jobs::JobOutcome;
+use crate::{jobs::JobOutcome, push::Push};
 
 const RECORD_TIMEOUT: Duration = Duration::from_secs(1);
+/// The start of a sent push's detail. The number for the icon follows.
+const SENT_WITH: &str = "the push service accepted it, with the badge ";
 
 /// How an attempt ended for one device, or for all.
 pub(super) struct DeviceResult {
@@ -27,6 +29,15 @@ impl DeviceResult {
         Self { device: Some(device), outcome, detail: None, done: None }
     }
 
+    pub fn sent(device: DeviceId, push: Push<'_>) -> Self {
+        let badge = match push {
+            Push::Show(it) => (!it.is_test).then_some(it.badge),
+            Push::Withdraw(it) => Some(it.badge),
+            Push::Badge(badge) => Some(badge),
+        };
+        Self { detail: badge.map(|badge| format!("{SENT_WITH}{badge}")), ..Self::settled(device, "sent") }
+    }
+
     pub fn of(device: Option<DeviceId>, done: JobOutcome) -> Self {
         let (outcome, detail) = match &done {
             JobOutcome::Finished(outcome) => (*outcome, None),
@@ -40,6 +51,12 @@ impl DeviceResult {
     pub fn refused(device: DeviceId, why: String) -> Self {
         Self { detail: Some(why), ..Self::of(Some(device), JobOutcome::Finished("refused")) }
     }
+}
+
+/// The number that a device was last sent, by the user's attempts, which have the newest first.
+pub(super) fn last_badge(attempts: &[PushAttempt], device: DeviceId) -> Option<u64> {
+    let sent = attempts.iter().find(|it| it.device == Some(device) && it.outcome == "sent")?;
+    sent.detail.as_ref()?.strip_prefix(SENT_WITH)?.parse().ok()
 }
 
 impl Notifier {

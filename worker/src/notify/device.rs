@@ -57,11 +57,11 @@ impl Notifier {
         let (part, sent_ms) = (device.to_string(), unix_ms());
         let outcome = self.services.send(&target, push).await.ok_or(finished("not_configured"))?;
         let result = match outcome {
-            PushOutcome::Sent => DeviceResult::settled(device, "sent"),
+            PushOutcome::Sent => DeviceResult::sent(device, push),
             PushOutcome::Ticket(ticket) => {
                 let note = serde_json::to_string(&subject).unwrap_or_default();
                 self.receipts.expect(&Awaited { ticket, app: target.route.app, user, device, sent_ms, note }).await;
-                DeviceResult::settled(device, "sent")
+                DeviceResult::sent(device, push)
             }
             PushOutcome::InvalidSince { at_ms } if self.registered_at_ms(user, device).await? > Some(at_ms) => {
                 DeviceResult::refused(device, "the token was invalid, and has been registered again since".to_owned())

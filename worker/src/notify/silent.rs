@@ -3,14 +3,19 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use tertulia_cluster_client::Key;
 use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
     WithdrawalJob,
-    cluster::{NotificationDevice, Platform},
+    cluster::{NotificationDevice, Platform, call},
 };
 
-use super::{EarlyExit, Notifier, Sending, attempts::DeviceResult, finished};
+use super::{
+    EarlyExit, Notifier, Sending,
+    attempts::{DeviceResult, last_badge},
+    finished,
+};
 use crate::{
     badge::Badge,
     jobs::JobOutcome,
@@ -64,26 +69,32 @@ impl Notifier {
             return Err(finished("unneeded"));
         }
         let (mut results, mut allowed) = (Vec::new(), Vec::new());
-        let devices = self.not_yet_sent(sending.taken, devices).await?;
+        let mut devices = self.not_yet_sent(sending.taken, devices).await?;
         // iOS devices also get a badge update, because silent pushes are rationed and do not reach a force-quit app.
         let on_ios = Vec::from_iter(devices.iter().filter(|it| it.platform == Platform::Ios).cloned());
-        // Up to seq 0 there is nothing to withdraw, so an iPhone needs only that.
-        for device in devices.into_iter().filter(|it| seq > Seq::ZERO || it.platform != Platform::Ios) {
+        let badge = Badge::count(&self.routes, user, None, None).await?.total();
+        // Up to seq 0 there is nothing to withdraw. So an iPhone needs only that, and no device a number that is not lower.
+        if seq == Seq::ZERO {
+            devices.retain(|it| it.platform != Platform::Ios);
+            if !devices.is_empty() {
+                let attempts =
+                    self.ask(None, Key::User(user), call::notify::Attempts { user }).await.unwrap_or_default();
+                devices.retain(|it| last_badge(&attempts, it.device).is_none_or(|last| last > badge));
+            }
+        }
+        for device in devices {
             match self.budget.spend((&sending.taken.id, job), &device).await? {
                 true => allowed.push(device),
                 false => results.push(DeviceResult::of(Some(device.device), JobOutcome::Finished("over_budget"))),
             }
         }
-        if !allowed.is_empty() || !on_ios.is_empty() {
-            let (what, badge) = (
-                deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event),
-                Badge::count(&self.routes, user, None, None).await?.total(),
-            );
+        if !allowed.is_empty() {
+            let what = deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event);
             let withdrawal = Withdrawal { user: self.user_text(user).await?, conversation, badge, what };
             let sends = allowed.into_iter().map(|device| self.send(sending, device, Push::Withdraw(&withdrawal)));
             results.extend(join_all(sends).await);
-            join_all(on_ios.iter().map(|device| self.set_badge(user, device, badge))).await;
         }
+        join_all(on_ios.iter().map(|device| self.set_badge(user, device, badge))).await;
         Ok(results)
     }
 }

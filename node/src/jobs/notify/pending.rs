@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Generations, Seq, Slot, StoreId, UserId};
 use tertulia_wire::Trace;
 
 /// How long a worker takes from recording an attempt to finishing its job in the queue.
@@ -102,6 +102,8 @@ pub struct Due {
 pub enum NotificationNeed {
     Wanted,
     Unneeded,
+    /// It is not pending, and a later message of its large group has had its turn.
+    Replaced,
     /// The slot's items are not all in memory. The caller must decide from the user's watermarks.
     Unsure,
 }
@@ -178,6 +180,8 @@ pub struct PendingNotifications {
     unsaved: HashMap<(Slot, UserId, ConversationId), Seq>,
     /// The slots that need a load from the store.
     to_load: BTreeSet<Slot>,
+    /// The last message of each large group that has had its turn.
+    paced: Generations<ConversationId, Seq>,
 }
 
 impl PendingNotifications {
@@ -186,6 +190,7 @@ impl PendingNotifications {
             settings,
             slots: HashMap::new(),
             timers: BTreeSet::new(),
+            paced: Generations::new(settings.items_max.div_ceil(2)),
             unsaved: HashMap::new(),
             to_load: BTreeSet::new(),
         }
@@ -347,6 +352,7 @@ impl PendingNotifications {
         let due_ms = if is_known_to_be_away { now_ms } else { now_ms + wait_ms };
         let items = &mut state.conversations.entry((item.user, item.conversation)).or_default().items;
         if urgency == Urgency::Paced {
+            self.paced.insert(item.conversation, item.seq);
             for (seq, replaced) in items.extract_if(..item.seq, |_, it| it.urgency == Urgency::Paced) {
                 self.timers.remove(&replaced.timer(Item { seq, ..item }));
             }
@@ -445,6 +451,8 @@ impl PendingNotifications {
             Some(NotificationNeed::Wanted)
         } else if !state.is_loaded {
             None
+        } else if self.paced.peek(&item.conversation).is_some_and(|newest| *newest > item.seq) && state.is_whole() {
+            Some(NotificationNeed::Replaced)
         } else if state.is_whole() || is_seen {
             Some(NotificationNeed::Unneeded)
         } else {

@@ -34,7 +34,7 @@ const MAY_LISTEN: &str = sql!(
 const RECENT: &str = sql!(
     "SELECT e.conversation_id, e.seq, e.target_seq FROM ( \
          SELECT DISTINCT ON (x.conversation_id, x.kind) x.conversation_id, x.seq, CASE WHEN x.kind = @delete THEN x.target_seq END AS target_seq \
-         FROM event x WHERE x.slot = $1 AND x.id > $2 AND x.kind IN (@message, @delete) AND NOT x.silent \
+         FROM event x WHERE x.slot = $1 AND x.id > $2 AND (x.kind = @delete OR x.kind = @message AND x.body <> '') AND NOT x.silent \
          ORDER BY x.conversation_id, x.kind, x.seq DESC) e \
      WHERE (SELECT c.large FROM conversation c WHERE c.slot = $1 AND c.id = e.conversation_id)"
 );
@@ -46,7 +46,7 @@ pub struct ListenersMessage {
     pub users: Vec<UserId>,
 }
 
-/// A large group's newest message, or its newest deletion.
+/// A large group's newest message that is not deleted, or its newest deletion.
 pub struct RecentEvent {
     pub conversation: ConversationId,
     pub seq: Seq,

@@ -224,7 +224,7 @@ pub mod notify {
                 => { from: WORKERS, rate: None, users: [] }
             /// The user's recorded push attempts, for an export of their data.
             Attempts { user: UserId } -> NotifyReply::Attempts(Vec<PushAttempt>)
-                => { from: ROUTERS, rate: None, users: [] }
+                => { from: ROUTERS | WORKERS, rate: None, users: [] }
             Explain { user: UserId } -> NotifyReply::Explained(PushExplanation)
                 => { from: OPERATORS, rate: None, users: [] }
             /// The first message of the conversation whose notification is still to be sent.

@@ -216,4 +216,6 @@ fn a_large_groups_message_replaces_its_last_one_and_waits_longer_for_a_session()
     assert_eq!(seqs(&tracker.due(false, LATER + 5_000, 10)), [3]);
     assert!(tracker.due(true, LATER + 9_999, 10).is_empty());
     assert_eq!((seqs(&tracker.due(true, LATER + 10_000, 10)), tracker.len()), (vec![2, 5], 3));
+    let needs = [4, 5, 6].map(|seq| tracker.wants(&of(seq, paced).item()));
+    assert_eq!(needs, [NotificationNeed::Replaced, NotificationNeed::Wanted, NotificationNeed::Unneeded].map(Some));
 }

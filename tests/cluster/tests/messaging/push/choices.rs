@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tertulia_test_support::{Login, Member, becomes};
+use tokio::time::sleep;
 
 use super::stage::{AT_ONCE, Stage, events, temp_id};
 use crate::messaging::cache::API_KEY_HASH;
@@ -24,6 +25,7 @@ async fn choices_and_defaults_decide_who_is_notified_in_groups_of_any_size() {
         a_choice_overrides_the_default_and_nothing_holds_against_all(&stage),
         a_group_that_grows_large_keeps_the_choices_and_notifies_at_a_pace(&stage),
         a_device_that_draws_gets_data_messages(&stage),
+        a_silent_push_is_spent_only_on_a_lower_number(&stage),
     );
     a_message_that_waits_for_its_turn_outlasts_a_crash(&stage).await;
     stage.no_violations();
@@ -104,12 +106,28 @@ async fn a_device_that_draws_gets_data_messages(stage: &Stage) {
     assert_eq!(other.message["notification"]["body"], "hello");
 }
 
+async fn a_silent_push_is_spent_only_on_a_lower_number(stage: &Stage) {
+    let [quim, rosa] = &phones(stage, ["quim", "rosa"]).await;
+    let device = json!({ "token": "rosa", "platform": "android", "app_version": "1", "withdraw": true });
+    stage.ask(&rosa.token, "POST", "/v1/devices/register", device).await;
+    let group = stage.group(quim, &[rosa]).await;
+    stage.keep(rosa, &group, json!({ "notify": "mentions" })).await;
+    let ordinary = stage.say(quim, &group, ORDINARY()).await;
+    is_notified(stage, rosa, &[&stage.say(quim, &group, json!({ "mentions": [rosa.user] })).await]).await;
+    stage.delete(quim, &ordinary).await;
+    sleep(Duration::from_secs(4)).await;
+    assert_eq!(stage.sent(&["rosa"]).len(), 1);
+    stage.keep(rosa, &group, json!({ "notify": "nothing" })).await;
+    assert_eq!(stage.wait_for(&["rosa"], 2).await[1].data["badge"], "0");
+}
+
 async fn a_message_that_waits_for_its_turn_outlasts_a_crash(stage: &Stage) {
     let [luis, mia, nora, omar, pia] = &phones(stage, ["luis", "mia", "nora", "omar", "pia"]).await;
     let group = stage.group(luis, &[mia, nora, omar, pia]).await;
     let first = stage.say(luis, &group, ORDINARY()).await;
     is_notified(stage, mia, &[&first]).await;
     let waiting = stage.say(luis, &group, ORDINARY()).await;
+    stage.delete(luis, &stage.say(luis, &group, ORDINARY()).await).await;
     stage.cluster.kill(Member::Node(1));
     stage.cluster.start(Member::Node(1));
     stage.cluster.wait_ready(Member::Node(1)).await;

@@ -49,8 +49,7 @@ const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTypi
     Personal::Conversations, Processes::Report, Processes::Check, Processes::Describe, Processes::Monitor, Notify::Bulletin";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
     List::Labels, Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
-    Processes::Facts, \
-    Notify::SkipUnread";
+    Processes::Facts, Notify::Attempts, Notify::SkipUnread";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
     Personal::Erasures, Personal::StartMerge, Notify::Explain, Found, Processes::Check, Processes::CheckLocation, \
