@@ -54,6 +54,7 @@ pub struct Conversation {
     pub followers: Option<Box<Followers>>,
     /// The members who have not chosen less than all messages, each with whether they have chosen at all. `None` until it is
     /// looked up.
+    #[expect(clippy::box_collection, reason = "few of the cached conversations have it")]
     pub may_listen: Option<Box<HashMap<UserId, bool>>>,
     /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
