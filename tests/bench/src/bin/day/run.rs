@@ -59,14 +59,14 @@ pub fn run(client: ClientKind, (users, groups): (u32, u32), router: SocketAddr, 
         let used = less(&less(&processes.cpu()?, &before), idle);
         sleep(NOTIFIED_WITHIN);
         counts.add(take_counts(&mut groups)?);
-        let notifications = std::fs::read_to_string(&run.notifications)?;
+        let mut notifications = std::fs::read_to_string(&run.notifications)?;
+        if let Some(town) = town {
+            notifications = town::report(&town.join().expect("the thread does not panic")?, &notifications)?;
+        }
         let postgres_kib =
             processes.memory_kib()?.into_iter().find_map(|(name, kib)| kib.filter(|_| name == "postgres"));
         let measured = Rate::new(load, counts, (&used, postgres_kib.unwrap_or(0)), (&notifications, began_ms));
         print!("{measured}");
-        if let Some(town) = town {
-            town::report(&town.join().expect("the thread does not panic")?, &notifications)?;
-        }
         report.rates.push(measured);
         Ok(used)
     };

@@ -71,23 +71,23 @@ pub async fn chat(router: SocketAddr, seconds: u64) -> anyhow::Result<Vec<Event>
     Ok(messages)
 }
 
-/// Prints how many notifications each message has caused, and when the last of them reached the push service.
-pub fn report(messages: &[Event], notifications: &str) -> anyhow::Result<()> {
+/// Prints how many notifications each message has caused, and when the last of them reached the push service. Returns the
+/// other notifications.
+pub fn report(messages: &[Event], notifications: &str) -> anyhow::Result<String> {
     let by_id: HashMap<_, _> = messages.iter().map(|it| (it.id.to_string(), it.created_at_ms)).collect();
-    let mut notified: BTreeMap<i64, (usize, i64)> = BTreeMap::new();
-    for (sent_ms, at_ms) in
-        notifications.lines().filter_map(|it| it.split_once(' ').and_then(|(id, at)| Some((by_id.get(id)?, at))))
-    {
+    let (mut notified, mut others) = (BTreeMap::<i64, (usize, i64)>::new(), String::new());
+    for line in notifications.split_inclusive('\n').filter(|line| line.ends_with('\n')) {
+        let Some((sent_ms, at_ms)) = line.split_once(' ').and_then(|(id, at)| Some((by_id.get(id)?, at))) else {
+            others += line;
+            continue;
+        };
         let (count, last_ms) = notified.entry(*sent_ms).or_default();
-        (*count, *last_ms) = (*count + 1, at_ms.parse::<i64>()?.max(*last_ms));
+        (*count, *last_ms) = (*count + 1, at_ms.trim().parse::<i64>()?.max(*last_ms));
     }
     let first_ms = messages.first().context("the large group has no message")?.created_at_ms;
     for (sent_ms, (count, last_ms)) in notified {
         let second = (sent_ms - first_ms) / 1000;
-        println!(
-            "  large group, message at {second} s: {count} notifications, the last after {} ms",
-            last_ms - sent_ms
-        );
+        println!("large group, message at {second} s: {count} notifications, the last after {} ms", last_ms - sent_ms);
     }
-    Ok(())
+    Ok(others)
 }
