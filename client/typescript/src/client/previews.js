@@ -4,7 +4,7 @@
 // In either mode, it asks again for a preview that the server has left out, if an unread count depends on it. It also
 // asks for one whose count is outdated, as by a block, or old, because retention removes messages without an event.
 
-import { isPreviewOutdated } from "../model/summary.js";
+import { isCountUncertain, isPreviewOutdated } from "../model/summary.js";
 import { PageSize } from "./page-size.js";
 import { patiently, report } from "./patience.js";
 
@@ -116,7 +116,7 @@ export class Previews {
         isAnswered = Boolean(await this.#fetch({ conversation_ids: ids.splice(0, this.#size.of(PAGE)) }));
       }
       this.#isRecounting = false;
-      void this.#core.history.preview(inDoubt);
+      void this.#core.history.preview(inDoubt.filter((it) => it.summary && isCountUncertain(it)));
       if (isAnswered) this.recount(attempt + 1);
     }, pauseMs);
   }
