@@ -131,7 +131,9 @@ async fn the_cost_of_a_notification_or_a_list_page_does_not_grow_with_account_si
                     .ask_as(&login.token, Member::Router(1), "GET", "/v1/conversations?limit=20", None)
                     .await;
                 let page = page.unwrap().json();
-                assert_eq!(page["unread_total"], rows / 10 + attempt as i32 + 1);
+                // The added rows have no messages. They count only where there are too many to look up.
+                let estimated = if *rows > 10_000 { rows / 10 } else { 0 };
+                assert_eq!(page["unread_total"], estimated + attempt as i32 + 1);
                 assert_eq!(page["conversations"][1]["last_at_ms"], *rows);
                 pages.push(stage.work(&periodic).await);
             }
